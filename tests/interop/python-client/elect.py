@@ -36,19 +36,17 @@ def stopped():
     workers.clear()
 
 
-def ended(*unused):
+signal.signal(signal.SIGTERM, lambda *unused: sys.exit(0))
+config.load_kube_config(config_file=kubeconfig)
+try:
+    while True:
+        lock = {"lease": LeaseLock, "configmap": ConfigMapLock}[kind](name, "default", identity)
+        leaderelection.LeaderElection(electionconfig.Config(lock, lease_duration=6, renew_deadline=4, retry_period=1,
+                                                            onstarted_leading=started, onstopped_leading=stopped)).run()
+        if not stamper:
+            break
+finally:  # after TERM, and when the client raises because the server refuses connections
     ending.set()
     with beginning:
         for worker in workers:
             worker.kill()
-    sys.exit(0)
-
-
-signal.signal(signal.SIGTERM, ended)
-config.load_kube_config(config_file=kubeconfig)
-while True:
-    lock = {"lease": LeaseLock, "configmap": ConfigMapLock}[kind](name, "default", identity)
-    leaderelection.LeaderElection(electionconfig.Config(lock, lease_duration=6, renew_deadline=4, retry_period=1,
-                                                        onstarted_leading=started, onstopped_leading=stopped)).run()
-    if not stamper:
-        break
