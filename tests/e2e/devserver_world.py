@@ -11,13 +11,11 @@ from support.server import DevServer
 
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/default/leases"
 WATCHES = 10000
-PROGRAM = str(BUILD / "tests/unit/devserver/leasehold_dev_alone")
+PROGRAM = str(BUILD / "leasehold")
 
 
 class Server(DevServer):
     """One `leasehold dev` for one test."""
-
-    subcommand = ()
 
     def __init__(self, *options):
         super().__init__(PROGRAM, *options)

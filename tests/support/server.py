@@ -19,11 +19,9 @@ class DevServer(contextlib.AbstractContextManager["DevServer"]):
     The server writes `kubeconfig`. `before` is a command that starts it, such as nsenter. `popen` goes to subprocess.Popen.
     """
 
-    subcommand: Sequence[str] = ("dev",)
-
     def __init__(self, program: object, *options: object, kubeconfig: pathlib.Path | None = None, before: Sequence[object] = (), **popen: Any) -> None:
         writes = ("--write-kubeconfig", kubeconfig) if kubeconfig else ()
-        command = [str(word) for word in (*before, program, *self.subcommand, *writes, *options)]
+        command = [str(word) for word in (*before, program, "dev", *writes, *options)]
         self.kubeconfig = kubeconfig
         self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, **popen)
 
