@@ -64,6 +64,7 @@ function(add_sound_source mutant source)
     add_library(${object} OBJECT ${PROJECT_SOURCE_DIR}/${source})
     target_link_libraries(${object} PRIVATE ${ARGN})
     target_include_directories(${object} PRIVATE ${PROJECT_SOURCE_DIR}/tests)
+    target_compile_options(${object} PRIVATE -O0) # a test or a main(): the time is spent elsewhere
   endif()
   target_sources(${mutant} PRIVATE $<TARGET_OBJECTS:${object}>)
 endfunction()

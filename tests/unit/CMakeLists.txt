@@ -1,3 +1,6 @@
+# Optimizing a test takes longer than running it. The modules that it tests are optimized as ever.
+add_compile_options(-O0)
+
 # One folder a module, as in src/ and proof/.
 foreach(module base election membership wire settings camel kube io http core roster service library store httpd devserver probe supervisor inject sim cli)
   add_subdirectory(${module})
