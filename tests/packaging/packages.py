@@ -21,6 +21,8 @@ from machine import ROOT, Machine, copy_sources
 from support.server import DevServer
 
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "leasehold"
+# The project is compiled without optimization, and finds this machine's static libraries.
+QUICK_BUILD = {"CMAKE_C_COMPILER_LAUNCHER": "/src/tests/packaging/unoptimized.sh", "STATIC_CFLAGS": os.environ.get("STATIC_CFLAGS", "")}
 
 
 class Stage:
@@ -69,7 +71,8 @@ class Builder:
             elif word == "RUN":
                 assert stage.name not in self.users, "teach tests/packaging/packages.py to run this as the user"
                 (CACHE / "static").mkdir(parents=True, exist_ok=True)
-                machine.must("sh", "-c", rest, folder=at, binds=[(CACHE / "static", "/root/.cache/leasehold/static")] if stage.name == "build" else ())
+                machine.must("sh", "-c", rest, folder=at, binds=[(CACHE / "static", "/root/.cache/leasehold/static")] if stage.name == "build" else (),
+                             **({} if self.context else QUICK_BUILD))
             else:
                 self.entries[stage.name] = json.loads(rest)
 

@@ -67,8 +67,9 @@ class Sources(unittest.TestCase):
         lists.write_text('#!/bin/sh\n[ "$1 $2" = "trixie apt-cache" ] && cat "$(dirname "$0")/$5"\n')
         lists.chmod(0o755)
 
-    def run_here(self, *command: str) -> tuple[int, str, str]:
-        done = subprocess.run([str(self.folder / command[0]), *command[1:]], env={**os.environ, "XDG_CACHE_HOME": str(self.folder)}, capture_output=True, text=True)
+    def run_here(self, *command: str, flags: str = "") -> tuple[int, str, str]:
+        done = subprocess.run([str(self.folder / command[0]), *command[1:]], capture_output=True, text=True,
+                              env={**os.environ, "XDG_CACHE_HOME": str(self.folder), "CFLAGS": "", "STATIC_CFLAGS": flags})
         return done.returncode, done.stdout, done.stderr
 
     def test_behind(self) -> None:
@@ -106,6 +107,11 @@ class Sources(unittest.TestCase):
         self.assertEqual((code, shown), (0, f"{built}\n"), said)
         self.assertIn("Debian has replaced openssl 3.5.9-1~deb13u1; this build takes the newest versions", said)
         self.assertEqual(self.pins.read_text(), OLD)
+
+        # Libraries that were compiled with other flags are not taken. Here nothing can be downloaded instead.
+        code, shown, said = self.run_here("static-libs.sh", flags="-O0")
+        self.assertEqual((code, shown), (1, ""), said)
+        self.assertIn("building openssl", said)
 
 
 if __name__ == "__main__":
