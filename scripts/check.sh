@@ -45,14 +45,14 @@ done
 scripts/lint.sh || failed=1
 
 # The declarations of leasehold-sys are those of the headers. Clippy sees the crate with and without its features. Without cargo this part is
-# skipped, and says so.
+# skipped, and says so. Clippy links nothing, so DOCS_RS spares it the C library.
 python3 bindings/rust/bind.py --check || failed=1
 export CARGO_TARGET_DIR="$PWD/build/cargo"
 for step in "fmt --check" "clippy --quiet --workspace --all-targets --locked -- -D warnings" \
     "clippy --quiet --workspace --all-targets --features testing,tokio --locked -- -D warnings"; do
     status=0
     # shellcheck disable=SC2086
-    python3 tests/cargo.py $step || status=$?
+    DOCS_RS=1 python3 tests/cargo.py $step || status=$?
     [ $status != 77 ] || break
     [ $status = 0 ] || failed=1
 done

@@ -17,8 +17,8 @@ go=$(scripts/new-files.sh '*.go')
 failed=0
 echo "$python" | xargs -r $ruff/bin/ruff check --quiet --no-cache --line-length 160 --output-format concise || failed=1
 echo "$shell" | xargs shellcheck --external-sources --format gcc .ci/run || failed=1
-# pkg-config knows only an installed library, and go vet needs only the headers.
-export PATH="$PATH:/usr/local/go/bin" PKG_CONFIG=true CGO_CFLAGS="-I$PWD/include"
+# pkg-config knows only an installed library, and go vet needs only the headers. The tests fill the same cache.
+export PATH="$PATH:/usr/local/go/bin" PKG_CONFIG=true CGO_CFLAGS="-I$PWD/include" GOCACHE="$PWD/build/release/go-cache"
 for folder in $(echo "$go" | xargs -r dirname | sort -u); do
     (cd "$folder" && go vet .) || failed=1
 done

@@ -110,7 +110,7 @@ class Packages:
 
     def go(self) -> None:
         environment = {**self.environment, "CGO_ENABLED": "1", "GOPROXY": "off", "GOTOOLCHAIN": "local", "GOWORK": "off", "GOFLAGS": "-mod=mod",
-                       "GOCACHE": str(self.folder / "go-cache")}
+                       "GOCACHE": str(self.new.build / "go-cache")}
         before, now = (output_of(["go", "doc", "-all"], version.source / "bindings/go", **environment) for version in (self.old, self.new))
         missing = [line for line in re.findall(r"^(?:func|type|\t[A-Z]\w*) .*", before, re.M) if line not in now.split("\n")]
         assert not missing, f"gone: {'; '.join(missing)}"

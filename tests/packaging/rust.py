@@ -114,7 +114,8 @@ class Rust(unittest.TestCase):
         self.assertNotIn("libleasehold", self.linked("from-git"))
 
     def test_from_the_packages(self) -> None:
-        self.must(CARGO, "package", "--workspace", "--locked", folder=self.checkout / "bindings/rust")
+        """cargo need not verify the packages, since the program compiles them."""
+        self.must(CARGO, "package", "--workspace", "--locked", "--no-verify", folder=self.checkout / "bindings/rust")
         crates = sorted((self.folder / "target/package").glob("*.crate"))
         self.assertEqual(len(crates), 2, crates)
         folder = self.program("from-package")
