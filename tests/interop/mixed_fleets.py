@@ -195,7 +195,7 @@ def wait_all(fleets, condition, what):
     waiting, end = list(fleets), time.monotonic() + TAKEOVER_S
     while waiting and time.monotonic() < end:
         waiting = [fleet for fleet in waiting if not condition(fleet)]
-        time.sleep(0.02)
+        time.sleep(0.1)
     for fleet in waiting:
         fleet.failures.append(f"{fleet.name}: not within {TAKEOVER_S} s: {what}\n" + "\n".join(m.tell() for m in fleet.now.values()))
         fleets.remove(fleet)
