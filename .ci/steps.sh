@@ -18,15 +18,24 @@ run() { # STEP...
     done
 }
 
-# Runs the steps one after the other at the lowest priority. With autogroups, Linux divides the processors among sessions first, and a
-# priority counts only within a session. So the steps get a session of their own, which has the lowest priority, too.
-in_background() { # STEP...
+# Starts a session that runs the steps one after the other, and returns at once.
+start() { # PRIORITY STEP...
     local step
-    planned+=("$@")
-    env --default-signal=INT,QUIT setsid nice -n 19 chrt --idle 0 bash .ci/run --background "$@" &
-    for step; do
+    planned+=("${@:2}")
+    env --default-signal=INT,QUIT setsid bash .ci/run --session "$@" &
+    for step in "${@:2}"; do
         background[$step]=$!
     done
+}
+in_background() { start lowest "$@"; }
+beside() { start normal "$@"; } # for steps that only wait
+
+# With autogroups, Linux divides the processors among sessions first, and a priority counts only within a session. So the session gets the
+# lowest priority, too.
+lower_priority() {
+    renice -n 19 -p $$ >/dev/null
+    chrt --idle --pid 0 $$
+    [ ! -e /proc/self/autogroup ] || echo 19 >/proc/self/autogroup
 }
 
 await() { # STEP
@@ -66,9 +75,9 @@ report() {
 
 main() {
     local step
-    if [ "${1:-}" = --background ]; then
-        [ ! -e /proc/self/autogroup ] || echo 19 >/proc/self/autogroup
-        run "${@:2}"
+    if [ "${1:-}" = --session ]; then
+        [ "$2" != lowest ] || lower_priority
+        run "${@:3}"
         return
     fi
     for step; do
