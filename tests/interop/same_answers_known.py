@@ -3,7 +3,7 @@
 Each reason is the name of a paragraph in docs/reference/dev-server.md.
 """
 REASONS = {
-    "nobody is asked for a token": [
+    "no token is required": [
         "no token", "no token on a resource", "bad token", "bad token writes",
     ],
     "answers are JSON only": [
