@@ -326,6 +326,7 @@ def run(all_fleets, rounds, folder):
         for fleet in all_fleets:
             for side in fleet.now:
                 fleet.end(side)
+    wait_all(those, lambda fleet: all(member.idle() for member in fleet.members), "all workers end with their electors")
     return show(all_fleets, rounds, witness)
 
 
