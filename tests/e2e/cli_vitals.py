@@ -59,8 +59,8 @@ class Vitals(Workers):
     def await_label(self, name, is_there):
         wait_for(lambda: ("role" in self.metadata(name)["labels"]) == is_there, f"the label of {name}: {is_there}")
 
-    def serve(self):
-        server = strange_server(answer)
+    def serve(self, handle=answer):
+        server = strange_server(handle)
         server.seen = []
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
@@ -159,6 +159,13 @@ class Vitals(Workers):
                              ("/hops/10", "stopped after 10 redirects"), (f"/to/http://localhost:{port}/500", ""), ("/200/cut/10240", "")):
             self.assertEqual(self.attempt(httpGet={"port": port, "path": path}), reason, path)
         self.assertTrue(self.attempt(httpGet={"port": port, "path": "/200/cut/10239"}))
+
+    def test_each_redirect_has_a_connection_of_its_own(self):
+        """The probe asks the server to close the connection. A busy server does that only after the next request has arrived."""
+        def close_late(handler):
+            answer(handler)
+            handler.rfile.read(1)
+        self.assertEqual(self.attempt(httpGet={"port": self.serve(close_late).server_port, "path": "/hops/9"}), "")
 
     def test_headers_without_proxy_and_credentials(self):
         server, proxy = self.serve(), self.serve()
