@@ -12,7 +12,7 @@ import subprocess
 import time
 
 from e2e.cli_world import LEASEHOLD, SHORT, STAMPER, Workers
-from support.process import is_alive, name_of, tree_of, wait_for
+from support.process import is_alive, name_of, tree_of, wait_for, whole_lines
 
 PTRACE_SEIZE, WALL = 0x4206, 0x40000000
 PAUSE = ("--on-outage=pause", "--status-file", "status.json")
@@ -53,7 +53,8 @@ class Pause(Workers):
         return process
 
     def last_stamp(self, identity: str) -> int:
-        return int(self.stamps(identity)[-1][0])
+        """The stamps of several processes need not be in order."""
+        return int(max(self.stamps(identity))[0])
 
     def test_the_same_process_continues_after_an_outage(self) -> None:
         process = self.pause("a")
@@ -102,17 +103,33 @@ class Pause(Workers):
         script = self.folder / "passes-on"
         script.write_text(PASSES_ON)
         script.chmod(0o755)
-        worker = ("sh", "-c", '"$0" "$1" & "$0" "$1" & exec sleep 1000', script, self.folder / "a.stamps")
+        worker = ("sh", "-c", 'echo $$ >>workers; "$0" "$1" & "$0" "$1" & exec sleep 1000', script, self.folder / "a.stamps")
         self.spawn(*NO_CGROUP, LEASEHOLD, "run", "g", "--identity", "a", *SHORT, "--events", self.folder / "a.run", "-o", "json", PAUSE[0], "--", *worker,
-                   stderr=subprocess.DEVNULL)
-        for pauses in range(1, 6):
-            self.works("a", self.last_stamp("a") if pauses > 1 else 0)
-            self.outage()
-            wait_for(lambda: [event["event"] for event in self.events("a")].count("paused") == pauses, "the pause")  # pylint: disable=cell-var-from-loop
-            frozen_at = self.last_stamp("a")
-            time.sleep(0.5)
-            self.assertEqual(self.last_stamp("a"), frozen_at)
+                   cwd=self.folder, stderr=open(self.folder / "log", "w"))
+        self.works("a")
+
+        # On a busy machine, freezing can take longer than its half second. The worker is then stopped, and another one starts.
+        paused: list[bool] = []
+        while paused.count(True) < 5:
+            self.assertLess(paused.count(False), 5, "too many workers were stopped")
+            pid = wait_for(lambda: next(filter(is_alive, map(int, whole_lines(self.folder / "workers"))), None), "a worker")
+            self.works("a", self.last_stamp("a"))
+            paused.append(self.outage_pauses(pid))
+            if paused[-1]:
+                stamps = len(self.stamps("a"))
+                time.sleep(0.5)
+                self.assertEqual(len(self.stamps("a")), stamps)
             self.recover()
+        self.assertNotIn("runs although the worker is paused", (self.folder / "log").read_text())
+
+    def outage_pauses(self, worker: int) -> bool:
+        """Begins an outage. Returns true when the worker is paused, and false when it has ended."""
+        def pauses() -> int:
+            return [event["event"] for event in self.events("a")].count("paused")
+        before = pauses()
+        self.outage()
+        wait_for(lambda: pauses() > before or not is_alive(worker), "the pause")
+        return pauses() > before
 
     def test_the_frozen_leader_wins_against_a_standby(self) -> None:
         self.pause("a")
