@@ -22,14 +22,14 @@ class Scenarios:
         super().setUp()
         self.start_dev()
 
-    def stand(self, group, identity):
+    def stand(self, group, identity, *more):
         path = self.folder / f"{group}-{identity}.events"
-        process = self.spawn(LEASEHOLD, "candidate", group, "--lock", self.lock, "--identity", identity, "--user-agent", f"pod-{identity}", *SETTINGS, "-o", "json",
-                             stdout=open(path, "w"), stderr=subprocess.DEVNULL)
+        process = self.spawn(LEASEHOLD, "candidate", group, "--lock", self.lock, "--identity", identity, "--user-agent", f"pod-{identity}", *SETTINGS, *more,
+                             "-o", "json", stdout=open(path, "w"), stderr=subprocess.DEVNULL)
         return process, lambda: read_events(path)
 
-    def stand_all(self, group, identities="abc"):
-        return {identity: self.stand(group, identity)[1] for identity in identities}
+    def stand_all(self, group, identities="abc", more=()):
+        return {identity: self.stand(group, identity, *more)[1] for identity in identities}
 
     @staticmethod
     def at(event):
@@ -89,7 +89,7 @@ class Scenarios:
         self.assert_taken_over(candidates, leader, began)
 
     def test_4_short_refusals_change_nothing(self):
-        candidates = self.stand_all("g")
+        candidates = self.stand_all("g", more=(f"--lease-duration={LEASE + MARGIN}s", f"--renew-deadline={DEADLINE + MARGIN}s"))
         leader = self.one_leader(candidates)
         for _ in range(3):
             rule = self.fault(action="refuse", code=403, user_agent=f"pod-{leader}")["rules"][-1]["id"]

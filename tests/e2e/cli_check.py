@@ -79,7 +79,8 @@ class Check(Workers):
 
     def test_with_one_of_the_other_group_is_not_taken_either(self) -> None:
         flags = ("--one-of", "g,h", "--check", "test ! -e sick", "--check-interval", "200ms")
-        self.spawn(LEASEHOLD, "run", "--identity", "a", *SHORT, *flags, "--", STAMPER, self.folder / "a.stamps", cwd=self.folder,
+        times = ("--lease-duration=60s", "--renew-deadline=40s", "--retry-period=5s")  # alone, it campaigns again after two retry periods
+        self.spawn(LEASEHOLD, "run", "--identity", "a", *times, *flags, "--", STAMPER, self.folder / "a.stamps", cwd=self.folder,
                    stderr=open(self.log("a"), "w"))
         self.works("a")
         (self.folder / "sick").touch()
