@@ -15,7 +15,7 @@ import tempfile
 import time
 
 from e2e import devserver_steps as steps
-from e2e import devserver_world as world
+from e2e.cli_world import LEASEHOLD
 from e2e.devserver_world import LEASES, WATCHES, Server, check, lease, summary
 from support.process import wait_for
 
@@ -393,7 +393,7 @@ def test_faults_on_watches():
 
 def test_dev_runs_a_command():
     def code(*arguments, **options):
-        return subprocess.run([world.PROGRAM, "dev", *arguments], stderr=subprocess.PIPE, text=True, timeout=20, **options)
+        return subprocess.run([LEASEHOLD, "dev", *arguments], stderr=subprocess.PIPE, text=True, timeout=20, **options)
     check(code("--", "sh", "-c", "exit 7").returncode == 7)
     check(code("--", "sh", "-c", "kill -9 $$").returncode == 137)
     check(code("--", "/nonexistent/command").returncode == 127)
@@ -402,10 +402,10 @@ def test_dev_runs_a_command():
     check(code("--nonsense").returncode == 2 and code("stray").returncode == 2)
     script = ("import os, urllib.request as u; path, url = os.environ['KUBECONFIG'], os.environ['LEASEHOLD_DEV_URL'];"
               "assert f'server: {url}\\n' in open(path).read(); print(u.urlopen(url + '/readyz').read().decode(), path)")
-    done = subprocess.run([world.PROGRAM, "dev", "--", sys.executable, "-c", script], stdout=subprocess.PIPE, text=True, timeout=20)
+    done = subprocess.run([LEASEHOLD, "dev", "--", sys.executable, "-c", script], stdout=subprocess.PIPE, text=True, timeout=20)
     word, path = done.stdout.split()
     check(word == "ok" and not os.path.exists(path), done.stdout)
-    child = subprocess.Popen([world.PROGRAM, "dev", "--", "sh", "-c", "trap 'exit 9' TERM; echo up; while :; do sleep 0.05; done"],
+    child = subprocess.Popen([LEASEHOLD, "dev", "--", "sh", "-c", "trap 'exit 9' TERM; echo up; while :; do sleep 0.05; done"],
                              stdout=subprocess.PIPE, text=True)
     check(child.stdout.readline() == "up\n")
     child.terminate()
@@ -418,9 +418,9 @@ def test_dev_writes_a_kubeconfig():
         path = os.path.join(folder, "config")
         with Server("--write-kubeconfig", path) as server:
             check(f"server: {server.url}\n" in open(path).read() and os.stat(path).st_mode & 0o777 == 0o600)
-            taken = subprocess.run([world.PROGRAM, "dev", "--listen", f"127.0.0.1:{server.port}"], stderr=subprocess.PIPE, text=True, timeout=10)
+            taken = subprocess.run([LEASEHOLD, "dev", "--listen", f"127.0.0.1:{server.port}"], stderr=subprocess.PIPE, text=True, timeout=10)
             check(taken.returncode == 125 and "Address already in use" in taken.stderr)
-        done = subprocess.run([world.PROGRAM, "dev", "--write-kubeconfig", "/nonexistent/x"], stderr=subprocess.PIPE, text=True, timeout=10)
+        done = subprocess.run([LEASEHOLD, "dev", "--write-kubeconfig", "/nonexistent/x"], stderr=subprocess.PIPE, text=True, timeout=10)
         check(done.returncode == 125 and "/nonexistent/x" in done.stderr)
 
 
@@ -441,7 +441,7 @@ def test_limits_can_be_set():
         watch.close()
         check(code == 429 and "--max-watches" in answer["message"], answer)
     for option, value in (("--max-objects", "0"), ("--max-objects", "10000001"), ("--max-memory", "1GiB"), ("--max-watches", "-1"), ("--max-memory", "")):
-        result = subprocess.run([world.PROGRAM, "dev", option, value], capture_output=True, text=True, timeout=20)
+        result = subprocess.run([LEASEHOLD, "dev", option, value], capture_output=True, text=True, timeout=20)
         check(result.returncode == 2 and f'{option} is "{value}": give a number from 1 to' in result.stderr, result)
 
 

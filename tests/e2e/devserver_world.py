@@ -5,20 +5,19 @@ import os
 import pathlib
 import socket
 
-from support import BUILD
+from e2e.cli_world import LEASEHOLD
 from support.process import stat_of
 from support.server import DevServer
 
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/default/leases"
 WATCHES = 10000
-PROGRAM = str(BUILD / "leasehold")
 
 
 class Server(DevServer):
     """One `leasehold dev` for one test."""
 
     def __init__(self, *options):
-        super().__init__(PROGRAM, *options)
+        super().__init__(LEASEHOLD, *options)
 
     def send(self, method, path, headers=None, body=None, timeout_s=10):
         connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=timeout_s)
