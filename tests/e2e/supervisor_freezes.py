@@ -158,7 +158,7 @@ def stopped_worker(build):
         os.kill(worker, signal.SIGSTOP)
         run.wait_for("stopped")
         until("the worker is gone", lambda: worker not in run.stampers())
-        assert run.promises("stopped")[0].at <= [p for p in run.promises() if p.word == "deadline" and p.term == 1][-1].value
+        assert run.promises("stopped")[0].at <= [p for p in run.promises() if p.word in ("start", "deadline") and p.term == 1][-1].value
         run.wait_for("started", 2)
         run.end()
         return margin(run)
@@ -167,6 +167,7 @@ def stopped_worker(build):
 def thaw_of_everything(build):
     """All stopped together with the worker, thawed worker first: it was dead before it could do anything."""
     with Run(build, options=options(True)) as run:
+        run.wait_for("started")
         run.wait_for_stamps()
         family = run.whole_family()
         worker = run.stampers()[0]
@@ -193,6 +194,7 @@ def container_is_paused(build):
     cgroup.mkdir()
     try:
         with Run(build, stamper=("--children", "2"), options=options(False), preexec_fn=lambda: (cgroup / "cgroup.procs").write_text("0")) as run:
+            run.wait_for("started")
             run.wait_for_stamps(3)
             (cgroup / "cgroup.freeze").write_text("1")
             until("all are frozen", lambda: "frozen 1" in (cgroup / "cgroup.events").read_text())

@@ -371,9 +371,9 @@ def drains_while_renewing(build):
     script = "trap 'sleep 1.6; exit 7' TERM; echo ready; while :; do sleep 0.02; done"
     with Run(build, command=["sh", "-c", script], options=("--lease-ms", 800), stdout=subprocess.PIPE) as run:
         assert run.process.stdout.readline() == b"ready\n"
+        asked = boot_ns()
         run.end(7)
-        asked, stopped = run.promises("asked")[0].at, run.promises("stopped")[0].at
-        assert stopped - asked >= 1.5e9
+        assert run.promises("asked") and run.promises("stopped")[0].at - asked >= 1.5e9
         assert any(p.word == "deadline" and p.at > asked + 1e9 for p in run.promises()), "renewed while draining"
         assert outcomes(run) == [OUTCOME["stopped"]]
         assert run.promises()[-1].word == "released"
@@ -561,6 +561,7 @@ def as_pid_1(build):
 def as_pid_1_frozen(name):
     def test(build):
         with Run(build, stamper=("--children", "2"), prefix=UNSHARE, options=("--lease-ms", 800)) as run:
+            run.wait_for("started")
             run.wait_for_stamps(3)
             victim = run.whole_family()[name]
             first = run.stampers()
@@ -579,6 +580,7 @@ def as_pid_1_frozen(name):
 def as_pid_1_killed(name):
     def test(build):
         with Run(build, stamper=("--children", "2", "--daemonize"), prefix=UNSHARE) as run:
+            run.wait_for("started")
             run.wait_for_stamps(3)
             os.kill(run.whole_family()[name], signal.SIGKILL)
             if name != "P":

@@ -106,7 +106,7 @@ class Run:
         return self.stderr_file.read_text(errors="replace")
 
     def wait_for(self, word, count=1):
-        return until(f"{count} x {word}; log:\n{self.log.read_text() if self.log.exists() else '-'}\nstderr: {self.stderr()}",
+        return until(lambda: f"{count} x {word}; log:\n{self.log.read_text() if self.log.exists() else '-'}\nstderr: {self.stderr()}",
                      lambda: len(self.promises(word)) >= count and self.promises(word)[count - 1])
 
     def wait_for_stamps(self, pids=1):
