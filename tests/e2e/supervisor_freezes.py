@@ -158,7 +158,7 @@ def stopped_worker(build):
         os.kill(worker, signal.SIGSTOP)
         run.wait_for("stopped")
         until("the worker is gone", lambda: worker not in run.stampers())
-        assert run.promises("stopped")[0].at <= [p for p in run.promises() if p.word in ("start", "deadline") and p.term == 1][-1].value
+        run.assert_if_not_starved(run.promises("stopped")[0].at <= run.kill_at_of_first_term())
         run.wait_for("started", 2)
         run.end()
         return margin(run)

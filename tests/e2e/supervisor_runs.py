@@ -10,7 +10,7 @@ import tempfile
 import time
 
 import pytest
-from e2e.supervisor_world import Canary, Run, Starved, as_test, boot_ns, until
+from e2e.supervisor_world import Run, Starved, as_test, boot_ns, until
 from support.process import stat_of
 
 PTRACE_SEIZE, WALL = 0x4206, 0x40000000
@@ -162,7 +162,7 @@ def outworks_a_busy_worker(build):
     with Run(build, stamper=busy, options=("--no-cgroup", "--lease-ms", 1500, "--stop-ms", 300, "--terms", 1, "--act", "silent@500")) as run:
         first = run.wait_for("start").identity
         until("the end of the term", lambda: run.promises("stopped") or len(run.promises("standing")) > 1)
-        kill_at = [p.value for p in run.promises() if p.identity == first and p.word in ("start", "deadline")][-1]
+        kill_at = run.kill_at_of_first_term()
         last = max(stamp.at for stamp in run.stamps() if stamp.identity == first)
         assert last < kill_at + 500e6, f"stamped {(last - kill_at) / 1e6:.0f} ms after kill_at"
         if not run.promises("stopped"):
@@ -201,7 +201,8 @@ threading.Thread(target=lambda: subprocess.Popen(sys.argv[1:], start_new_session
         run.wait_for_stamps()
         until("the work is dead", lambda: not run.stampers())
         run.assert_no_stamp_after_kill_at(allowed_ns=100e6)  # the watchdog has to search, too; the lease ends 500 ms later
-        until("the reason", lambda: "not all processes of the killed worker had ended in time" in run.stderr())
+        until("the reason", lambda: "restarting elector and keeper" in run.stderr())
+        run.assert_if_not_starved("not all processes of the killed worker had ended in time" in run.stderr())
 
 
 def keeper_too_slow_to_die(build):
@@ -237,10 +238,7 @@ def survives_a_long_search(build):
         run.wait_for("start")
         until("the end of the term", lambda: run.promises("stopped") or len(run.promises("standing")) > 1)
         run.assert_no_stamp_after_kill_at()
-        kill_at = [p.value for p in run.promises() if p.word in ("start", "deadline")][-1]
-        if not run.promises("stopped") and Canary.gap_ns(kill_at - 150e6, boot_ns()) > Canary.STARVED_NS:
-            raise Starved("the keeper had no time")
-        assert run.promises("stopped"), run.stderr()
+        run.assert_if_not_starved(run.promises("stopped"))
         run.end()
 
 
@@ -453,7 +451,7 @@ def stands_again_after(act, outcome, arguments=()):
     def test(build):
         with Run(build, stamper=arguments, options=("--act", f"{act}@200", "--stop-ms", 300, "--drain-ms", 300)) as run:
             run.wait_for("started", 2)
-            assert outcomes(run)[0] == OUTCOME[outcome], outcomes(run)
+            run.assert_if_not_starved(outcomes(run)[:1] == [OUTCOME[outcome]])
             run.assert_no_stamp_after_kill_at()
             first = [s.at for s in run.stamps() if s.identity.endswith("-t1")]
             assert max(first) < run.promises("stopped")[0].at

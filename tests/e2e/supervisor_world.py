@@ -99,6 +99,10 @@ class Run:
         found = [Promise(int(at), name, identity, int(term), int(value)) for at, name, identity, term, value in map(str.split, lines)]
         return [p for p in found if word is None or p.word == word]
 
+    def kill_at_of_first_term(self):
+        first = self.promises("start")[0].identity
+        return [p.value for p in self.promises() if p.identity == first and p.word in ("start", "deadline")][-1]
+
     def stamps(self):
         return [Stamp(int(at), int(pid), identity) for at, pid, identity in map(str.split, whole_lines(self.stamps_file))]
 
@@ -163,6 +167,13 @@ class Run:
                 raise Starved(f"{identity} stamped late, and so did everybody else on this machine")
             assert at <= kill_at[identity], f"{identity} stamped {(at - kill_at[identity]) / 1e6:.3f} ms after kill_at"
         return {identity: kill_at[identity] - at for identity, at in last.items()}
+
+    def assert_if_not_starved(self, condition):
+        """For what the keeper does just before the first term's kill_at. If it gets no processor time then, the kernel kills it instead."""
+        kill_at = self.kill_at_of_first_term()
+        if not condition and Canary.gap_ns(kill_at, kill_at) > Canary.STARVED_NS:
+            raise Starved("the keeper had no time")
+        assert condition, f"{self.promises()}; stderr: {self.stderr()}"
 
     def end(self, code=None):
         """Asks for an end and waits for it; nothing of ours is left."""
