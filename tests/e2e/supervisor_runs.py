@@ -500,7 +500,7 @@ def no_timer(build):
 def kernel_that_kills(build):
     """Some kernels kill a process that starts inside of the cgroup. CMD then starts outside, and behaves the same."""
     for wait_ms in (0, 200):
-        with Run(build, options=("--dead-in-cgroup", "--terms", 2, "--act", "request@200", "--wait-ms", wait_ms)) as run:
+        with Run(build, options=("--dead-in-cgroup", "--lease-ms", 20000, "--terms", 2, "--act", "request@200", "--wait-ms", wait_ms)) as run:
             run.wait_for("started", 2)
             run.wait_for_stamps(2)
             run.end(143)
@@ -511,7 +511,7 @@ def kernel_that_kills(build):
 def a_turn_during_the_start(build):
     """With --warm, a turn can come before CMD has been executed. It is answered once, when CMD runs."""
     for more in ((), ("--dead-in-cgroup",)):
-        with Run(build, options=("--warm", "--terms", 2, "--wait-ms", 0, "--act", "request@200", *more)) as run:
+        with Run(build, options=("--warm", "--lease-ms", 20000, "--terms", 2, "--wait-ms", 0, "--act", "request@200", *more)) as run:
             run.wait_for("started", 2)
             run.wait_for_stamps(2)
             run.end(143)

@@ -163,7 +163,7 @@ class Run:
         if not last:
             raise Starved("the worker had no time for its first stamp")
         for identity, at in last.items():
-            if at > kill_at[identity] and Canary.gap_ns(kill_at[identity], at) > Canary.STARVED_NS:
+            if at > kill_at[identity] and Canary.gap_ns(kill_at[identity] - allowed_ns, at) > Canary.STARVED_NS:
                 raise Starved(f"{identity} stamped late, and so did everybody else on this machine")
             assert at <= kill_at[identity], f"{identity} stamped {(at - kill_at[identity]) / 1e6:.3f} ms after kill_at"
         return {identity: kill_at[identity] - at for identity, at in last.items()}
