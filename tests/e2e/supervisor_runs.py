@@ -528,7 +528,7 @@ def cleanup_has_an_end(build):
         with Run(build, command=stamper, options=("--cleanup", command, "--cleanup-ms", 400, "--act", "silent@200", "--terms", 1)) as run:
             run.stamps_file = stamps
             run.wait_for("stopped")
-            assert "killed the command of --cleanup" in run.stderr(), run.stderr()
+            until(lambda: f"the kill in {run.stderr()}", lambda: "killed the command of --cleanup" in run.stderr())
             run.assert_no_stamp_after_kill_at(400e6)
             if len({stamp.pid for stamp in run.stamps()}) < 4:
                 raise Starved("the worker or the clean-up had no time to start its child")
