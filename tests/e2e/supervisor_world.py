@@ -99,9 +99,12 @@ class Run:
         found = [Promise(int(at), name, identity, int(term), int(value)) for at, name, identity, term, value in map(str.split, lines)]
         return [p for p in found if word is None or p.word == word]
 
+    def kill_at_by_identity(self):
+        """The last that was promised. Each identity is one term."""
+        return {p.identity: p.value for p in self.promises() if p.word in ("start", "deadline")}
+
     def kill_at_of_first_term(self):
-        first = self.promises("start")[0].identity
-        return [p.value for p in self.promises() if p.identity == first and p.word in ("start", "deadline")][-1]
+        return self.kill_at_by_identity()[self.promises("start")[0].identity]
 
     def stamps(self):
         return [Stamp(int(at), int(pid), identity) for at, pid, identity in map(str.split, whole_lines(self.stamps_file))]
@@ -153,10 +156,7 @@ class Run:
 
     def assert_no_stamp_after_kill_at(self, allowed_ns=0):
         """Each identity is one term; its last stamp is not after the last kill_at that was promised for it, plus `allowed_ns`."""
-        kill_at = {}
-        for promise in self.promises():
-            if promise.word in ("start", "deadline"):
-                kill_at[promise.identity] = promise.value + allowed_ns
+        kill_at = {identity: at + allowed_ns for identity, at in self.kill_at_by_identity().items()}
         last = {}
         for stamp in self.stamps():
             last[stamp.identity] = max(stamp.at, last.get(stamp.identity, 0))

@@ -191,7 +191,7 @@ def owned_lease(place: Place) -> None:
         arguments[arguments.index("--drain-timeout=25s")] = "--drain-timeout=12s"
         # If a renewal finds the Lease missing before the watch does, the leader kills its worker instead.
         arguments[arguments.index("--lease-duration=15s")] = "--lease-duration=10m"
-        arguments.insert(0, "--renew-interval=2m")
+        option("--renew-interval=2m")(one)
     first = start(place, "deployment.yaml", change=change)
     owner = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "reports", "uid": place.field("deployment/reports", "{.metadata.uid}")}
     place.kubectl("patch", "lease", "reports", "--type=merge", "-p", json.dumps({"metadata": {"ownerReferences": [owner]}}))
