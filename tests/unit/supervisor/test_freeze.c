@@ -60,6 +60,16 @@ static void __attribute__((noreturn)) count_with_a_thread(int first)
     count(&board->counts[first + 1]);
 }
 
+/* As the keeper does, for threads that had no time to stop before freeze_thaw() gave up on them. */
+static void release_late_stops(void)
+{
+    siginfo_t info = { .si_pid = 0 };
+    while (waitid(P_ALL, 0, &info, WSTOPPED | WNOHANG) == 0 && info.si_pid != 0) {
+        freeze_release(info.si_pid, info.si_status);
+        info.si_pid = 0;
+    }
+}
+
 /* Waits until all counters have moved. */
 static bool all_count(void)
 {
@@ -72,6 +82,7 @@ static bool all_count(void)
             moved += board->counts[i] != before[i];
         if (moved == COUNTERS)
             return true;
+        release_late_stops();
         poll(NULL, 0, 1);
     }
     return false;
@@ -87,6 +98,23 @@ static bool nobody_counts(void)
         if (board->counts[i] != before[i])
             return false;
     return true;
+}
+
+static bool reaches(const _Atomic uint64_t *counter, uint64_t value)
+{
+    for (int ms = 0; ms < PATIENCE_MS && *counter < value; ms++) {
+        release_late_stops();
+        /* As the keeper does: what we have traced is reaped by us first, and then by its parent. */
+        while (waitpid(-1, NULL, WNOHANG) > 0)
+            ;
+        poll(NULL, 0, 1);
+    }
+    return *counter >= value;
+}
+
+static bool turns(void)
+{
+    return reaches(&board->turns, board->turns + 1);
 }
 
 static int start(void **state)
@@ -131,7 +159,7 @@ static void freezes_and_thaws(const struct cgroup *cgroup)
         kill(worker, SIGUSR1);
         assert_true(nobody_counts());
         freeze_thaw(&freezer, cgroup);
-        assert_true(all_count());
+        assert_true(all_count() && reaches(&board->signals, signals + 1));
         assert_int_equal(board->signals, signals + 1); /* the signal was held back, and not lost */
     }
 }
@@ -257,29 +285,17 @@ static void leave_only_a_thread(void)
         pthread_exit(NULL);
 }
 
-static void leave_a_thread_when_asked(void)
+static void wait_until_asked(void)
 {
     board->leaving = getpid();
     while (board->leaving)
         poll(NULL, 0, 1);
-    leave_only_a_thread();
 }
 
-static bool turns(void)
+static void leave_a_thread_when_asked(void)
 {
-    uint64_t before = board->turns;
-    for (int ms = 0; ms < PATIENCE_MS && board->turns == before; ms++) {
-        siginfo_t info = { .si_pid = 0 };
-        /* As the keeper does: what we have traced is reaped by us first, and then by its parent. */
-        while (waitid(P_ALL, 0, &info, WSTOPPED | WNOHANG) == 0 && info.si_pid != 0) {
-            freeze_release(info.si_pid, info.si_status);
-            info.si_pid = 0;
-        }
-        while (waitpid(-1, NULL, WNOHANG) > 0)
-            ;
-        poll(NULL, 0, 1);
-    }
-    return board->turns != before;
+    wait_until_asked();
+    leave_only_a_thread();
 }
 
 static void is_frozen_each_time(void (*act)(void))
@@ -404,6 +420,7 @@ static void what_cannot_be_frozen_in_time_continues(void **state)
 {
     (void)state;
     assert_false(freeze_work(&freezer, proc_fd, &CGROUP_NONE, getpid(), 0));
+    assert_int_equal(freezer.count, 0);
     assert_true(all_count());
 }
 
@@ -420,7 +437,7 @@ static void a_worker_in_a_debugger_is_not_taken_for_ours(void **state)
 {
     (void)state;
     start_below(trace_the_worker);
-    assert_true(turns());
+    assert_true(reaches(&board->turns, 1));
     kill(worker, SIGSTOP);
     assert_false(freeze_work(&freezer, proc_fd, &CGROUP_NONE, getpid(), clock_boot_ns() + 10 * NS_PER_S));
     assert_int_equal(errno, EPERM);
@@ -428,14 +445,11 @@ static void a_worker_in_a_debugger_is_not_taken_for_ours(void **state)
 
 static void __attribute__((noreturn)) wait_long_for_a_child(void)
 {
-    for (;;) {
-        if (vfork() == 0) { /* NOLINT: the parent cannot stop before this child has ended */
-            board->turns++;
-            poll(NULL, 0, 300);
-            _exit(0);
-        }
-        wait(NULL);
+    if (vfork() == 0) { /* NOLINT: the parent cannot stop before this child has ended */
+        wait_until_asked();
+        _exit(0);
     }
+    count(&board->turns);
 }
 
 static void who_cannot_stop_in_time_is_released_later(void **state)
@@ -445,9 +459,11 @@ static void who_cannot_stop_in_time_is_released_later(void **state)
     skip(); /* it turns vfork(2) into fork(2), so that the parent can stop */
 #endif
     start_below(wait_long_for_a_child);
-    assert_true(turns());
+    while (!board->leaving)
+        poll(NULL, 0, 1);
     assert_false(freeze_work(&freezer, proc_fd, &CGROUP_NONE, getpid(), clock_boot_ns() + NS_PER_S / 20));
-    assert_true(turns() && turns() && all_count());
+    board->leaving = 0;
+    assert_true(turns() && all_count());
 }
 
 int main(void)

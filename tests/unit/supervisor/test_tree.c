@@ -20,7 +20,7 @@
 
 #include "supervisor/tree.h"
 
-enum { TURNS_MAX = 2000 };
+enum { TURNS_MAX = 20000 };
 
 static void a_stat_line_is_parsed_behind_the_last_parenthesis(void **unused)
 {
