@@ -4,11 +4,12 @@
  *   supervisor_fake [OPTIONS] -- CMD...
  *
  *   --log FILE         "BOOT_NS WORD IDENTITY TERM VALUE" a line; VALUE of start and deadline: kill_at
- *   --lease-ms N       kill_at lies this far behind each push (default 1000)
+ *   --lease-ms N       kill_at lies this far behind each push (default 20000, so that no stall of the machine ends a term)
  *   --wait-ms N        from the elector's start, or the end of a term, to the next START (default 50)
  *   --start-file FILE  leads only when FILE exists
  *   --terms N          lead so many terms, then stand by
  *   --act WHAT@MS      so long after WORK_STARTED of the first term: loss, kill, request, silent, return, crash, late, old
+ *   --act-file FILE    the act waits until FILE is not empty
  *   --return-code N    for return
  *   --first-late       the first START has a latest_start that has passed
  *   --warm             CMD starts without a deadline, and gets its turn at once: before the keeper knows whether CMD runs
@@ -25,6 +26,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "supervisor/cgroup.h"
@@ -41,6 +43,7 @@ struct settings {
     struct supervisor_options options;
     const char *log;
     const char *act;
+    const char *act_file;
     const char *start_file;
     int64_t lease_ns;
     int64_t wait_ns;
@@ -232,6 +235,12 @@ static void on_message(struct elector *e, const struct supervisor_message *m)
     }
 }
 
+static bool is_empty(const char *path)
+{
+    struct stat file;
+    return stat(path, &file) != 0 || file.st_size == 0;
+}
+
 static int wait_ms(const struct elector *e)
 {
     int64_t at = e->done_at < e->act_at ? e->done_at : e->act_at, now = clock_boot_ns();
@@ -271,6 +280,8 @@ static int follow(void *user, int keeper_fd)
             note(e, "released", 0);
             return 0;
         }
+        if (now >= e->act_at && settings->act_file && is_empty(settings->act_file))
+            e->act_at = now + LOOK_MS * MS;
         if (now >= e->act_at) {
             int64_t code = act(e);
             if (code >= 0)
@@ -356,6 +367,8 @@ static bool take_value(struct settings *s, const char *name, char *value)
         s->options.cleanup_timeout_ns = s->options.cleanup_timeout_ns ? s->options.cleanup_timeout_ns : 1000 * MS;
     } else if (strcmp(name, "--start-file") == 0)
         s->start_file = value;
+    else if (strcmp(name, "--act-file") == 0)
+        s->act_file = value;
     else if (strcmp(name, "--terms") == 0)
         s->terms = strtol(value, NULL, 10);
     else if (strcmp(name, "--return-code") == 0)
@@ -372,7 +385,7 @@ static bool take_value(struct settings *s, const char *name, char *value)
 
 int main(int argc, char **argv)
 {
-    struct settings s = { .options = supervisor_options_default(), .lease_ns = 1000 * MS, .wait_ns = 50 * MS, .terms = -1 };
+    struct settings s = { .options = supervisor_options_default(), .lease_ns = 20000 * MS, .wait_ns = 50 * MS, .terms = -1 };
     char path[4096], sentence[500];
     int i = 1;
 

@@ -16,6 +16,7 @@ from support.process import stat_of
 PTRACE_SEIZE, WALL = 0x4206, 0x40000000
 PTRACE_DETACH, PTRACE_INTERRUPT, PTRACE_O_TRACEEXIT = 17, 0x4207, 0x40
 OUTCOME = {"ended": 1, "stopped": 2, "killed": 3, "overdue": 4, "late": 5, "stale": 6, "error": 7}
+SHORT_LEASE = ("--lease-ms", 1000)  # for tests that hold stamps against kill_at
 
 
 def outcomes(run):
@@ -65,21 +66,21 @@ def told_to_stop_on_standby(build):
 
 
 def once_after_a_loss(build):
-    with Run(build, options=("--once", "--act", "loss@100")) as run:
+    with Run(build, options=(*SHORT_LEASE, "--once", "--act", "loss@100")) as run:
         run.ended(75)
         assert run.promises()[-1].word == "released"
         run.assert_no_stamp_after_kill_at()
 
 
 def elector_gives_up(build):
-    with Run(build, options=("--act", "return@200", "--return-code", 125)) as run:
+    with Run(build, options=(*SHORT_LEASE, "--act", "return@200", "--return-code", 125)) as run:
         run.ended(125)
         run.assert_no_stamp_after_kill_at()
 
 
 def elector_crashes(build):
     """Work is stopped with what grace is left, then both stand anew."""
-    with Run(build, options=("--act", "crash@150")) as run:
+    with Run(build, options=(*SHORT_LEASE, "--act", "crash@150")) as run:
         run.wait_for("standing", 2)
         run.assert_no_stamp_after_kill_at()
         assert "the process elector has died" in run.stderr()
@@ -159,7 +160,9 @@ def priority_as_found(build):
 def outworks_a_busy_worker(build):
     """With many busy processes and no cgroup, the work is dead before its lease ends (500 ms after kill_at), and the keeper survives that."""
     busy = ("--children", "300", "--busy", "--ignore-term")
-    with Run(build, stamper=busy, options=("--no-cgroup", "--lease-ms", 1500, "--stop-ms", 300, "--terms", 1, "--act", "silent@500")) as run:
+    options = ("--no-cgroup", "--lease-ms", 1500, "--stop-ms", 300, "--terms", 1, "--act", "silent@500")
+    # Linux divides the processors among sessions first, so the busy processes starve their own keeper, and not the other tests.
+    with Run(build, stamper=busy, options=options, start_new_session=True) as run:
         first = run.wait_for("start").identity
         until("the end of the term", lambda: run.promises("stopped") or len(run.promises("standing")) > 1)
         kill_at = run.kill_at_of_first_term()
@@ -172,7 +175,7 @@ def outworks_a_busy_worker(build):
 
 def rests_while_a_process_does_not_end(build):
     """A killed process can take any time to end. Meanwhile the keeper, which has a high priority, looks only now and then."""
-    options = ("--no-cgroup", "--lease-ms", 20000, "--drain-ms", 50)
+    options = ("--no-cgroup", "--drain-ms", 50)
     with Run(build, stamper=("--children", "1"), options=options, prefix=UNSHARE) as run:  # a search takes no time there
         run.wait_for_stamps(2)
         family, stampers = run.whole_family(), run.stampers()
@@ -208,7 +211,7 @@ threading.Thread(target=lambda: subprocess.Popen(sys.argv[1:], start_new_session
 def keeper_too_slow_to_die(build):
     """Under a CPU limit, a keeper can wait seconds for the processor, even to die. Here a debugger holds it at the beginning of its exit."""
     ptrace = ctypes.CDLL(None).ptrace
-    with Run(build, stamper=("--children", "2"), options=("--no-cgroup", "--terms", 1)) as run:
+    with Run(build, stamper=("--children", "2"), options=(*SHORT_LEASE, "--no-cgroup", "--terms", 1)) as run:
         run.wait_for_stamps(3)
         keeper = run.whole_family()["keeper"]
         assert ptrace(PTRACE_SEIZE, keeper, None, ctypes.c_long(PTRACE_O_TRACEEXIT)) == 0 and ptrace(PTRACE_INTERRUPT, keeper, None, None) == 0
@@ -222,7 +225,7 @@ def keeper_too_slow_to_die(build):
 
 def group_dies_with_the_keeper(build):
     """The kernel kills CMD's children, while no process of ours can."""
-    with Run(build, stamper=("--children", "2"), options=("--no-cgroup", "--terms", 1)) as run:
+    with Run(build, stamper=("--children", "2"), options=(*SHORT_LEASE, "--no-cgroup", "--terms", 1)) as run:
         run.wait_for("started")
         run.wait_for_stamps(3)
         for pid in run.whole_family().values():
@@ -429,12 +432,12 @@ def leftovers(build):
     """CMD's exit is not the end of the work: its daemons are stopped first, and only then it counts."""
     for arguments in (("--daemonize",), ("--daemonize", "--ignore-term")):
         with Run(build, stamper=("--children", "2", "--exit-after", "300", "--exit-code", "6", *arguments),
-                 options=("--stop-ms", 400)) as run:
+                 options=(*SHORT_LEASE, "--stop-ms", 400)) as run:
             run.ended(6)
             words = [p.word for p in run.promises() if p.word in ("exited", "stopped", "released")]
             assert words == ["exited", "stopped", "released"], words
-            assert run.promises("stopped")[0].at > max(s.at for s in run.stamps())
             run.assert_no_stamp_after_kill_at()
+            assert run.promises("stopped")[0].at > max(s.at for s in run.stamps())
 
 
 def stopped_cmd_is_asked(build):
@@ -449,7 +452,7 @@ def stopped_cmd_is_asked(build):
 
 def stands_again_after(act, outcome, arguments=()):
     def test(build):
-        with Run(build, stamper=arguments, options=("--act", f"{act}@200", "--stop-ms", 300, "--drain-ms", 300)) as run:
+        with Run(build, stamper=arguments, options=(*SHORT_LEASE, "--act", f"{act}@200", "--stop-ms", 300, "--drain-ms", 300)) as run:
             run.wait_for("started", 2)
             run.assert_if_not_starved(outcomes(run)[:1] == [OUTCOME[outcome]])
             run.assert_no_stamp_after_kill_at()
@@ -500,7 +503,7 @@ def no_timer(build):
 def kernel_that_kills(build):
     """Some kernels kill a process that starts inside of the cgroup. CMD then starts outside, and behaves the same."""
     for wait_ms in (0, 200):
-        with Run(build, options=("--dead-in-cgroup", "--lease-ms", 20000, "--terms", 2, "--act", "request@200", "--wait-ms", wait_ms)) as run:
+        with Run(build, options=("--dead-in-cgroup", "--terms", 2, "--act", "request@200", "--wait-ms", wait_ms)) as run:
             run.wait_for("started", 2)
             run.wait_for_stamps(2)
             run.end(143)
@@ -511,7 +514,7 @@ def kernel_that_kills(build):
 def a_turn_during_the_start(build):
     """With --warm, a turn can come before CMD has been executed. It is answered once, when CMD runs."""
     for more in ((), ("--dead-in-cgroup",)):
-        with Run(build, options=("--warm", "--lease-ms", 20000, "--terms", 2, "--wait-ms", 0, "--act", "request@200", *more)) as run:
+        with Run(build, options=("--warm", "--terms", 2, "--wait-ms", 0, "--act", "request@200", *more)) as run:
             run.wait_for("started", 2)
             run.wait_for_stamps(2)
             run.end(143)
@@ -525,7 +528,7 @@ def cleanup_has_an_end(build):
         stamps = pathlib.Path(directory, "stamps")
         stamper = [f"{build}/stamper", stamps, "--ignore-term", "--children", "1"]
         command = f"test ! -e {stamps} || exec {' '.join(map(str, stamper))} --daemonize"
-        with Run(build, command=stamper, options=("--cleanup", command, "--cleanup-ms", 400, "--act", "silent@200", "--terms", 1)) as run:
+        with Run(build, command=stamper, options=(*SHORT_LEASE, "--cleanup", command, "--cleanup-ms", 400, "--act", "silent@200", "--terms", 1)) as run:
             run.stamps_file = stamps
             run.wait_for("stopped")
             until(lambda: f"the kill in {run.stderr()}", lambda: "killed the command of --cleanup" in run.stderr())
@@ -577,7 +580,7 @@ def as_pid_1_frozen(name):
 
 def as_pid_1_killed(name):
     def test(build):
-        with Run(build, stamper=("--children", "2", "--daemonize"), prefix=UNSHARE) as run:
+        with Run(build, stamper=("--children", "2", "--daemonize"), prefix=UNSHARE, options=SHORT_LEASE) as run:
             run.wait_for("started")
             run.wait_for_stamps(3)
             os.kill(run.whole_family()[name], signal.SIGKILL)

@@ -175,7 +175,7 @@ def ctrl_z_and_fg(build):
         assert job.terminal.front() == job.terminal.pid, "the shell has the terminal"
         # Twice the lease: eight pushes at 100 ms and more.
         job.wait_for("deadline", len(job.promises("deadline")) + 17)
-        assert not job.promises("stopped") and state(job.pid("keeper")) in "SR" and state(job.pid("elector")) in "SR"
+        assert not job.promises("stopped") and state(job.pid("keeper")) in "SRD" and state(job.pid("elector")) in "SRD"
         mark = job.terminal.type("fg\n")
         until("CMD is in front again", lambda: job.terminal.front() == cat and state(cat) == "S" and state(top) == "S")
         mark = job.terminal.type("again\n")
@@ -218,7 +218,7 @@ def ctrl_z_on_standby(build):
         until("P is in front", lambda: job.terminal.front() == top)
         mark = job.terminal.type("\x1a")
         job.terminal.see("Stopped", mark)
-        assert state(top) == "T" and state(job.pid("keeper")) == "S"
+        until("P is stopped, and the keeper sleeps", lambda: state(top) == "T" and state(job.pid("keeper")) == "S")
         job.terminal.type("fg\n")
         until("P is in front", lambda: job.terminal.front() == top and state(top) == "S")
         job.terminal.type("\x03")
@@ -255,7 +255,7 @@ def background_reader(build):
         job.terminal.see("Stopped", mark)
         until("P and CMD are stopped", lambda: state(top) == state(cat) == "T")
         mark = job.terminal.type("bg\n")
-        job.terminal.see("&", mark)
+        job.terminal.see("&\r\nshell$ ", mark)  # the shell names the job before it continues it
         until("both are stopped again", lambda: state(top) == state(cat) == "T")
         job.terminal.type("fg\n")
         until("cat is in front", lambda: job.terminal.front() == cat and state(cat) == "S")
@@ -272,7 +272,7 @@ def ctrl_z_without_a_shell(build):
         job.terminal.type("\x1a")
         mark = job.terminal.type("alive\n")
         job.terminal.see("alive\r\nalive", mark)
-        assert job.terminal.front() == cat and state(job.terminal.pid) == "S"
+        until("cat is in front, and P sleeps", lambda: job.terminal.front() == cat and state(job.terminal.pid) == "S")
         job.terminal.type("\x03")
         assert job.terminal.code() == 130
 

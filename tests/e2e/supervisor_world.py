@@ -68,7 +68,9 @@ class Run:
         self.log = pathlib.Path(self.directory.name, "log")
         self.stamps_file = pathlib.Path(self.directory.name, "stamps")
         self.stderr_file = pathlib.Path(self.directory.name, "stderr")
-        command = command or [f"{build}/stamper", str(self.stamps_file), *stamper]
+        if not command:
+            command = [f"{build}/stamper", self.stamps_file, *stamper]
+            options = (*options, "--act-file", self.stamps_file)  # before its first stamp, the stamper may not ignore TERM yet
         self.arguments = [*prefix, f"{build}/supervisor_fake", "--log", str(self.log), *map(str, options), "--", *map(str, command)]
         self.popen = popen
 
