@@ -74,9 +74,19 @@ class Pauses(Stage):
 
     def next_after_ns(self, number: int) -> int:
         """How long after the server's return another works, when the frozen leader has died."""
-        candidates, _ = self.lead(Pausing, *(f"{name}{number}" for name in "abc"))
-        down = self.pause(world.server.freeze, candidates)
-        candidates[0].crash()
+        with Proxy(world.server.port) as proxy:
+            def begin() -> None:
+                # The server would apply a waiting renewal when it continues, and the standbys would wait for another lease.
+                proxy.mode = LOSE_BOTH
+                world.server.freeze()
+
+            world.server.write_kubeconfig("far", port=proxy.port, token=world.server.tokens[RESTRICTED])
+            candidates = self.start(Pausing, f"a{number}", more=("far",))
+            self.wait_stint(0, candidates)
+            candidates += self.start(Pausing, f"b{number}", f"c{number}")
+            wait_for(lambda: all(c.saw("new_leader") for c in candidates[1:]), "the standbys to know the leader", 15)
+            down = self.pause(begin, candidates)
+            candidates[0].crash()
         world.server.thaw()
         back = boot_ns()
         stint = self.wait_stint(down, candidates[1:])
