@@ -11,7 +11,7 @@ import re
 from typing import Any
 
 from shapes import Tree, merge, shape
-from support.process import kill_at_one_blow, wait_for
+from support.process import kill_at_one_blow, wait_for, whole_lines
 from world import World
 
 SHORT = ("--lease-duration", "4s", "--renew-deadline", "2s", "--renew-interval", "500ms", "--retry-period", "500ms")
@@ -69,14 +69,16 @@ def slots(w: World, binary: pathlib.Path) -> Tree:
 
 def warm(w: World, binary: pathlib.Path) -> Tree:
     """A leader, and a standby that has prepared itself and then gets its turn."""
-    words = {name: ("--warm", *SHORT, "--", "sh", "-c", PREPARES.format(w.folder / f"warm-{name}", binary)) for name in "ab"}
+    words = {name: ("--warm", *LONG, "--", "sh", "-c", PREPARES.format(w.folder / f"warm-{name}", binary)) for name in "ab"}
     a = Run(w, binary, "warm", "warm-a", *words["a"])
     wait_for((w.folder / "warm-a.token").exists, "the turn of a")
     b = Run(w, binary, "warm", "warm-b", *words["b"])
     b.sees("worker_prepared")
+    b.sees("standing_by")
     a.process.terminate()
     code = a.process.wait(60)
-    wait_for((w.folder / "warm-b.token").exists, "the turn of b")
+    wait_for(lambda: whole_lines(w.folder / "warm-b.token"), "the turn of b")
+    b.sees("started_leading")
     b.sees("worker_started")
     token = (w.folder / "warm-b.token").read_text()
     return {"exit code after TERM": code, "environment of CMD": names_in(w.folder / "warm-a.prepares"), "lines": b.kinds(),
@@ -91,6 +93,7 @@ def check(w: World, binary: pathlib.Path) -> Tree:
     run = Run(w, binary, "check", "check-a", "--check", command, "--check-interval", "200ms", *SHORT, "--", "sleep", "1000")
     run.sees("stopped_leading")
     run.sees("worker_ended")
+    wait_for(seen.exists, "a check that has not timed out")
     reasons: dict[str, Tree] = {str(line["reason"]): "" for line in run.lines(run.log) if line["event"] == "worker_stopping"}
     once = w.run(binary, "run", "check-once", "--once", "--check", "false", "--check-interval", "100ms", *SHORT, "--", "sleep", "1000")
     return {"lines": run.kinds(), "reasons": reasons, "environment of the check": names_in(seen), "exit code with --once": once.returncode}

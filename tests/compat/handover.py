@@ -56,12 +56,12 @@ class Case:
         self.stood.append(candidate)
         return candidate
 
-    def pair(self, settings: tuple[str, ...], *more: str, script: str = "") -> tuple[Candidate, Candidate]:
+    def pair(self, settings: tuple[str, ...], *more: str, script: str = "", of_standby: tuple[str, ...] = ()) -> tuple[Candidate, Candidate]:
         """`more` and `script` are for both."""
         leader = self.stands(self.first, settings, *more, script=script.format(self.first.leasehold))
         leader.works()
         events = self.w.folder / "standby.events"
-        standby = self.stands(self.second, settings, *more, "--events", str(events), "-o", "json", script=script.format(self.second.leasehold))
+        standby = self.stands(self.second, settings, *more, *of_standby, "--events", str(events), "-o", "json", script=script.format(self.second.leasehold))
         wait_for(lambda: events.exists() and '"new_leader"' in events.read_text(), "the standby to know the leader")
         return leader, standby
 
@@ -81,7 +81,8 @@ def stopped(case: Case) -> None:
 
 def resigned(case: Case) -> None:
     """The other version's command asks the leader, and the leader that follows is asked by the first one's."""
-    leader, standby = case.pair(LONG)
+    # After a resignation, a candidate stays away for its retry period. The first leader must be back long before the second.
+    leader, standby = case.pair(LONG, of_standby=("--retry-period", "30s"))
     for asks, old_leader, new_leader in ((case.second, leader, standby), (case.first, standby, leader)):
         workers = new_leader.workers()
         answer = case.w.run(asks.leasehold, "resign", "g", "--lock", case.lock)
@@ -95,8 +96,10 @@ def transferred(case: Case) -> None:
         case.w.put_pod(name)
     leader, standby = case.pair(LONG)
     for asks, new_leader in ((case.second, standby), (case.first, leader)):
+        workers = new_leader.workers()
         answer = case.w.run(asks.leasehold, "transfer", "g", "--lock", case.lock, "--to", new_leader.identity)
         assert (answer.returncode, answer.stdout) == (0, new_leader.identity + "\n"), f"transfer by the {asks.name} version: {answer}"
+        new_leader.works(workers + 1)
 
 
 def frozen(case: Case, with_worker: bool) -> None:

@@ -22,10 +22,11 @@ from typing import Any
 import features
 from shapes import Tree, lost, merge, shape
 from support.process import wait_for
-from support.server import free_port
+from support.server import free_ports
 from world import ROOT, Version, World, versions, world
 
-SETTINGS = ("--lease-duration", "5s", "--renew-deadline", "3s", "--renew-interval", "1s", "--retry-period", "1s")
+# No lease expires here. After `resign`, the old leader stays away for the retry period.
+SETTINGS = ("--lease-duration", "10m", "--renew-deadline", "5m", "--renew-interval", "1s", "--retry-period", "30s")
 # A value that an option takes and that is not its default, by the word that --help has for it; the others take any text.
 SAMPLES = {"DURATION": "17s", "FACTOR": "1.3", "PERCENT": "2%", "KEY=VALUE,...": "a=b", "KEY=VALUE": "a=b", "ADDRESS:PORT": "127.0.0.1:0",
            "FILE|fd:N": "events", "SIGNAL": "TERM", "KIND": "configmap", "all|ready": "ready", "FORMAT": "json", "URL": "https://127.0.0.1:1",
@@ -104,19 +105,20 @@ class Scene:
 
     def __init__(self, w: World, binary: pathlib.Path) -> None:
         self.w, self.binary = w, binary
-        self.ports = {name: free_port() for name in "ab"}
+        self.ports = dict(zip("ab", free_ports(2)))
         for name in "ab":
             w.put_pod(name)
         self.candidates = {"a": self.stands("a"), "b": None}
         wait_for(lambda: "\nleasehold_renew_slack_seconds{" in get(f"http://127.0.0.1:{self.ports['a']}/metrics")[2], "a to lead and to renew")
         self.candidates["b"] = self.stands("b")
         wait_for(lambda: get(f"http://127.0.0.1:{self.ports['b']}/")[2] == '{"name":"a"}', "b to know who leads")
+        wait_for((w.folder / "a.env").exists, "the worker of a")
 
     def stands(self, name: str) -> subprocess.Popen[bytes]:
         f = self.w.folder
         return self.w.spawn(self.binary, "run", "g", "--identity", name, *SETTINGS, "--events", f / f"{name}.events", "-o", "json", "--http",
                             f"127.0.0.1:{self.ports[name]}", "--status-file", f / f"{name}.status", "--kubernetes-events", "--label-pod", "leads=yes",
-                            "--", "sh", "-c", f"env >{f}/{name}.env; exec sleep 1000")
+                            "--", "sh", "-c", f"env >{f}/{name}.part; mv {f}/{name}.part {f}/{name}.env; exec sleep 1000")
 
     def http(self) -> dict[str, Tree]:
         result: dict[str, Tree] = {}
@@ -145,11 +147,12 @@ class Scene:
             process = self.w.spawn(self.binary, *words.split(), "-o", "json", stdout=subprocess.PIPE)
             assert process.stdout
             seen: dict[str, Tree] = {}
-            while len(seen) < (2 if "members" in words else 1):
+            wanted = {"members", "new_leader"} if "members" in words else {"new_leader"}
+            while not wanted <= set(seen):
                 event = json.loads(process.stdout.readline())
                 seen[event["event"]] = shape(event)
             process.terminate()
-            result |= {f"{words}: {event}": fields for event, fields in seen.items() if event in ("members", "new_leader")}
+            result |= {f"{words}: {event}": fields for event, fields in seen.items() if event in wanted}
         result["status file of a leader"] = shape(json.loads((self.w.folder / "a.status").read_text()))
         return result
 
@@ -188,24 +191,28 @@ def exit_codes(w: World, binary: pathlib.Path) -> dict[str, Tree]:
         wait_for(lambda: w.run(binary, "status", group).returncode == 0, f"a leader of {group}")
         return process
 
+    def when_working(group: str, *options: str) -> subprocess.Popen[bytes]:
+        """The record names the leader before its worker runs."""
+        began = w.folder / f"{group}.began"
+        process = w.spawn(binary, "run", group, *options, "--", "sh", "-c", f": >{began}; exec sleep 1000")
+        wait_for(began.exists, f"the worker of {group}")
+        return process
+
     def once() -> int:
-        process = when_leading("lost", "run", "lost", "--once", "--", "sleep", "1000")
+        process = when_working("lost", "--once")
         path = "/apis/coordination.k8s.io/v1/namespaces/default/leases/lost"
-        lease = w.request("GET", path)
-        lease["spec"]["holderIdentity"] = "thief"
-        w.request("PUT", path, lease)
+        w.server.request("PATCH", path, {"spec": {"holderIdentity": "thief"}}, "application/merge-patch+json")
         return ended(process)
 
-    def told_to_stop(*words: str) -> int:
-        process = when_leading(words[1], *words)
+    def told_to_stop(process: subprocess.Popen[bytes]) -> int:
         process.send_signal(signal.SIGTERM)
         return ended(process)
 
     with concurrent.futures.ThreadPoolExecutor(4) as pool:
         codes = {name: pool.submit(lambda words: w.run(binary, *words.split()).returncode, words) for name, words in cases.items()}
         codes["run --once, the lease is lost"] = pool.submit(once)
-        codes["run, TERM"] = pool.submit(told_to_stop, "run", "t1", "--", "sleep", "1000")
-        codes["candidate, TERM"] = pool.submit(told_to_stop, "candidate", "t2")
+        codes["run, TERM"] = pool.submit(lambda: told_to_stop(when_working("t1")))
+        codes["candidate, TERM"] = pool.submit(lambda: told_to_stop(when_leading("t2", "candidate", "t2")))
         return {name: future.result() for name, future in codes.items()}
 
 
