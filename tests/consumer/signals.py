@@ -5,12 +5,12 @@ from __future__ import annotations
 
 import os
 import pathlib
+import re
 import signal
 import socket
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 
 from support.process import wait_for
@@ -20,6 +20,14 @@ BUILD = pathlib.Path(sys.argv[1]).resolve()
 PATIENCE_S = 30.0
 CANDIDATES = [name for name in ("only_one_works", "own_loop", "cluster", "pausing", "scoped", "asio_loop")
               if name != "asio_loop" or (BUILD / "examples/example_asio_loop").exists()]  # not every compiler can build it
+
+
+def await_handler(process: subprocess.Popen[bytes], number: int) -> None:
+    """An example may start the thread of the library, which logs, before it installs its handlers."""
+    def is_caught() -> bool:
+        (mask,) = re.findall(r"^SigCgt:\s*(\w+)", pathlib.Path(f"/proc/{process.pid}/status").read_text(), re.M)
+        return bool(int(mask, 16) >> (number - 1) & 1)
+    wait_for(is_caught, f"a handler of signal {number}")
 
 
 class Terminal(unittest.TestCase):
@@ -60,6 +68,7 @@ class Examples(Terminal):
             self.says(f"{name}.b", "standing by: a leads", "a leads")
         for processes, number, log in ((first, signal.SIGINT, "b"), (second, signal.SIGTERM, "")):
             for name, process in processes.items():
+                await_handler(process, number)
                 process.send_signal(number)
                 self.assertEqual(process.wait(PATIENCE_S), 0, name)
                 if log:  # the lease lasts longer than this test waits
@@ -68,7 +77,7 @@ class Examples(Terminal):
     def test_an_observer_ends(self) -> None:
         self.serve()
         observer = self.spawn("observer", BUILD / "examples/example_observer", "g")
-        time.sleep(0.5)
+        self.says("observer", "(nobody)")
         observer.send_signal(signal.SIGINT)
         self.assertEqual(observer.wait(PATIENCE_S), 0)
 
@@ -80,6 +89,7 @@ class Examples(Terminal):
         processes = {name: self.example(name, "a") for name in (*CANDIDATES, "observer")}
         for name, process in processes.items():
             self.says(f"{name}.a", "connect")
+            await_handler(process, signal.SIGTERM)
             process.send_signal(signal.SIGTERM)
             self.assertEqual(process.wait(PATIENCE_S), 0, name)
 
