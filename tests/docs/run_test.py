@@ -12,16 +12,16 @@ RUN = pathlib.Path(__file__).resolve().parent / "run.py"
 
 
 class Pages(unittest.TestCase):
-    def run_page(self, text):
+    def run_page(self, text, patience_s=30):
         with tempfile.TemporaryDirectory() as folder:
             page = pathlib.Path(folder) / "page.md"
             page.write_text("# A page\n```sh\ntrue\n```\n" + text)
             done = subprocess.run([sys.executable, RUN, BUILD, page], capture_output=True, text=True, timeout=120,
-                                  env={**os.environ, "DOCS_PATIENCE": "2"})
+                                  env={**os.environ, "DOCS_PATIENCE": str(patience_s)})
             return done.returncode, done.stdout + done.stderr
 
-    def assert_refused(self, text, because):
-        code, printed = self.run_page(text)
+    def assert_refused(self, text, because, **how):
+        code, printed = self.run_page(text, **how)
         self.assertIn(because, printed)
         self.assertEqual(1, code)
 
@@ -35,10 +35,10 @@ class Pages(unittest.TestCase):
         self.assert_refused("```sh\nleasehold no-such-command\ntrue\n```\n", "page.md:5: the script ended with 2")
 
     def test_line_that_does_not_end(self):
-        self.assert_refused("```sh\nsleep 300\n```\n", "give it an `until`")
+        self.assert_refused("```sh\nsleep 300\n```\n", "give it an `until`", patience_s=2)
 
     def test_until_is_not_printed(self):
-        self.assert_refused("<!-- test: until hello: sleep -->\n```sh\nsleep 300\n```\n", "waited 2 s for it printed hello")
+        self.assert_refused("<!-- test: until hello: sleep -->\n```sh\nsleep 300\n```\n", "waited 2 s for it printed hello", patience_s=2)
 
     def test_until_ends_before(self):
         self.assert_refused("<!-- test: until hello: echo -->\n```sh\necho good morning\n```\n", "ended with 0 before it printed hello")
