@@ -6,6 +6,7 @@
 A peer without the flaws would make tests/interop/camel_lock.py prove too little; that overlaps are seen here also shows that the
 check which passes there can fail.
 """
+import signal
 import subprocess
 import sys
 import unittest
@@ -124,8 +125,14 @@ class Flaws(Stage):
         self.wait_told(BLUE, [p2])
         p1.freeze()
         self.wait_stint(BLUE, 0, [p2])
-        p1.thaw()
-        self.wait_overlap(p1, p2)
+        # Otherwise p1 can learn of its loss before its worker gets a processor.
+        server = world.server.server.process
+        server.send_signal(signal.SIGSTOP)
+        try:
+            p1.thaw()
+            self.wait_overlap(p1, p2)
+        finally:
+            server.send_signal(signal.SIGCONT)
         wait_for(lambda: any(e["event"] == "stopped_leading" for e in p1.events(BLUE)), "p1 noticed its loss", 20)
 
     def test_restarted_pod_carries_on(self):
@@ -149,10 +156,12 @@ class Flaws(Stage):
             self.assertGreaterEqual(wall, camel_lock_peer.record_of(lock, BLUE).renewed)
 
     def test_errors_are_hammered_only_when_asked(self):
-        calm, wild = self.peer("calm", groups=(GREEN,)), self.peer("wild", "--hammer", groups=(GREEN,))
-        rules = {one: world.server.fault("refuse", one.agent) for one in (calm, wild)}
-        wait_for(lambda: world.server.hits(rules[calm]) >= 2, "the calm one tries again", 20)
-        self.assertGreater(world.server.hits(rules[wild]), 10 * world.server.hits(rules[calm]))
+        # The faults come first: a peer that has read the lock waits for seconds, with or without --hammer.
+        calm, wild = (world.server.fault("refuse", f"peer ({name})") for name in ("calm", "wild"))
+        self.peer("calm", groups=(GREEN,))
+        self.peer("wild", "--hammer", groups=(GREEN,))
+        wait_for(lambda: world.server.hits(calm) >= 2, "the calm one tries again", 20)
+        wait_for(lambda: world.server.hits(wild) > 10 * world.server.hits(calm), "ten times as many requests of the wild one", 20)
 
 
 if __name__ == "__main__":

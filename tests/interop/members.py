@@ -205,7 +205,7 @@ class Members(unittest.TestCase):
         self.remove("a")
         # As a StatefulSet does it: the same name, another Pod.
         after = self.pod("a", node="node-2")
-        wait_for(lambda: events.names() == ["a"] and events.events()[-1]["members"][0]["uid"] == after, "the new a", PATIENCE_S)
+        wait_for(lambda: [(m["name"], m["uid"]) for m in events.events()[-1]["members"]] == [("a", after)], "the new a", PATIENCE_S)
         self.assertNotEqual(before, after)
         # One event or two; never none.
         told = [event for event in events.events() if event["removed"]]

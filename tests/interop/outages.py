@@ -56,9 +56,12 @@ class Rejections:
         return sum(e.get("userAgent", "").startswith("leasehold") for e in world.server.asked(RESTRICTED, code=429))
 
     def _holds(self):
-        # One that comes while another is under way is rejected itself.
-        self.unfinished.append(world.server.connect())
-        self.unfinished[-1].request("POST", world.server.lease_path(), headers={**world.server.headers(RESTRICTED), "Content-Length": "1000"})
+        # One that comes while another is under way is rejected itself. The server asks for the body only of one that it has taken.
+        connection = world.server.connect()
+        self.unfinished.append(connection)
+        connection.request("POST", world.server.lease_path(), headers={**world.server.headers(RESTRICTED), "Content-Length": "1000", "Expect": "100-continue"})
+        if not connection.sock.recv(1024).startswith(b"HTTP/1.1 100"):
+            return False
         try:
             world.server.request("GET", world.server.lease_path(LOCK), user=RESTRICTED)
         except ApiError as error:

@@ -182,12 +182,14 @@ class Mixed(Stage):
             for candidate, begin, lease_end, end in self.freezes
         )
 
-    def freeze_client_go(self, candidate, until):
-        """Freezes it until that time."""
+    def freeze_client_go(self, candidate, until, successors=()):
+        """Freezes it until that time, and until one of the successors works."""
         begin = boot_ns()
         candidate.freeze()
         lease_end = self.lease_end(world.server.lease(LOCK))
         self.wait_time(until)
+        if successors:
+            self.wait_stint(begin, successors)
         candidate.thaw()
         self.freezes.append((candidate, begin, lease_end, boot_ns()))
 
@@ -256,7 +258,7 @@ class Mixed(Stage):
         ours = self.start(Ours, "a", "b", "c")
         self.wait_connected(ours)
         frozen = boot_ns()
-        self.freeze_client_go(go, frozen + int((self.settings["lease"] + 1) * SECOND))
+        self.freeze_client_go(go, frozen + int((self.settings["lease"] + 1) * SECOND), ours)
         thawed = boot_ns()
         stint = self.wait_stint(frozen, ours)
         wait_for(lambda: any(e["event"] == "stopped" for e in go.events()), "client-go noticed its loss", 15)
