@@ -11,6 +11,7 @@ import unittest
 from typing import Any, Mapping, NoReturn
 
 PATIENCE_S = 1000  # the library may be compiled
+LIMIT_S = 300  # of a program that leads: CI runs it at the lowest priority. Its lease is twice as long
 SKIPPED = 77
 
 
@@ -62,7 +63,7 @@ class Outside(unittest.TestCase):
     def assert_leads(self, program: str, env: Mapping[str, str] = {}) -> None:
         """Runs a shell command twice. If the first run did not release the lock, the second would wait for the end of its lease, which is longer
         than the patience."""
-        said = self.must(self.build / "leasehold", "dev", "--", "sh", "-ec", f"timeout 60 {program}; timeout 60 {program}",
+        said = self.must(self.build / "leasehold", "dev", "--", "sh", "-ec", f"timeout {LIMIT_S} {program}; timeout {LIMIT_S} {program}",
                          env={"LEASEHOLD_LEASE_DURATION": "600s", **env})
         self.assertEqual(said.count("leads with the token"), 2, said)
 

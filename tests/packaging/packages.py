@@ -23,6 +23,16 @@ from support.server import DevServer
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "leasehold"
 # The project is compiled without optimization, and finds this machine's static libraries.
 QUICK_BUILD = {"CMAKE_C_COMPILER_LAUNCHER": "/src/tests/packaging/unoptimized.sh", "STATIC_CFLAGS": os.environ.get("STATIC_CFLAGS", "")}
+# Runs a service until its first report, and sends TERM. At the lowest priority, as in CI, its start can take many seconds.
+UNTIL_REPORT = """said=$(mktemp)
+timeout --preserve-status 300 "$@" >"$said" 2>&1 &
+until grep -q 'report, with' "$said" || ! kill -0 $!; do sleep 0.1; done
+kill $!
+wait $!
+code=$?
+cat "$said"
+exit $code
+"""
 
 
 class Stage:
@@ -179,8 +189,8 @@ class Packages(unittest.TestCase):
                     builder.build(stage)
                 user, group = builder.users["service"]
                 with DevServer(leasehold) as server:
-                    said = builder.machines["service"].run("setpriv", f"--reuid={user}", f"--regid={group}", "--clear-groups", "timeout", "--preserve-status", "5", *builder.entries["service"],
-                                                           LEASEHOLD_SERVER=server.url, HOST="127.0.0.1", PORT="18080")
+                    said = builder.machines["service"].run("setpriv", f"--reuid={user}", f"--regid={group}", "--clear-groups", "sh", "-c", UNTIL_REPORT, "sh",
+                                                           *builder.entries["service"], LEASEHOLD_SERVER=server.url, HOST="127.0.0.1", PORT="18080")
                 self.assertEqual(said.returncode, 0, said.stdout)  # TERM ends it in order
                 self.assertIn("report, with fencing token", said.stdout)
 
