@@ -101,7 +101,7 @@ static ssize_t server_receive(struct server *server, int fd, char *data, size_t 
     }
 }
 
-bool server_read(struct server *server, int fd)
+bool server_read_text(struct server *server, int fd, char ret[SERVER_REQUEST_MAX])
 {
     char *text = calloc(1, SERVER_REQUEST_MAX);
     size_t size = 0, whole = 0;
@@ -125,9 +125,16 @@ bool server_read(struct server *server, int fd)
     if (used + length + 2 < sizeof server->order)
         snprintf(server->order + used, sizeof server->order - used, "%.*s ", (int)length, path + 1);
     pthread_mutex_unlock(&server->mutex);
+    memcpy(ret, text, SERVER_REQUEST_MAX);
     free(text);
     atomic_fetch_add(&server->requests, 1);
     return true;
+}
+
+bool server_read(struct server *server, int fd)
+{
+    char unused[SERVER_REQUEST_MAX];
+    return server_read_text(server, fd, unused);
 }
 
 void server_write_all(int fd, const char *data, size_t size)
@@ -165,7 +172,7 @@ void server_wait_end(struct server *server, int fd)
 
 bool server_reaches(atomic_uint *counter, unsigned value)
 {
-    for (int i = 0; i < 400; i++) {
+    for (int i = 0; i < PATIENCE_NS / (5 * MS); i++) {
         if (atomic_load(counter) >= value)
             return true;
         nanosleep(&(struct timespec){ .tv_nsec = 5 * MS }, NULL);
@@ -182,7 +189,8 @@ void server_copy_last(struct server *server, char text[SERVER_REQUEST_MAX])
 
 bool server_sleep(struct server *server, int64_t ns)
 {
-    for (; ns > 0 && !atomic_load(&server->stopping); ns -= 5 * MS)
+    /* By the clock: on a busy machine each step ends late. */
+    for (int64_t end_ns = clock_now().boot_ns + ns; clock_now().boot_ns < end_ns && !atomic_load(&server->stopping);)
         nanosleep(&(struct timespec){ .tv_nsec = 5 * MS }, NULL);
     return !atomic_load(&server->stopping);
 }
@@ -304,13 +312,8 @@ void client_cancel(struct client *client, struct probe *probe)
     probe->call = NULL;
 }
 
-/* How long a dispatch kept its thread. Time in which the thread was ready to run, but had no processor, does not count: a busy machine
- * is not the client's fault. The kernel reports that time in the second field of schedstat. */
-struct turn_clock {
-    int64_t wall_ns, starved_ns;
-};
-
-static struct turn_clock turn_clock_read(void)
+/* How long this thread has waited for a processor: the second field of schedstat. */
+static int64_t starved_ns(void)
 {
     long long used, starved = 0;
     FILE *file = fopen("/proc/thread-self/schedstat", "re");
@@ -319,13 +322,20 @@ static struct turn_clock turn_clock_read(void)
             starved = 0;
         fclose(file);
     }
+    return starved;
+}
+
+/* Both readings of the clock lie between those of starved_ns(), so that it covers each wait that the clock counts. */
+struct turn_clock turn_clock_read(void)
+{
+    int64_t starved = starved_ns();
     return (struct turn_clock){ clock_now().boot_ns, starved };
 }
 
-static int64_t turn_clock_took(struct turn_clock before)
+int64_t turn_clock_took(struct turn_clock before)
 {
-    struct turn_clock after = turn_clock_read();
-    return after.wall_ns - before.wall_ns - (after.starved_ns - before.starved_ns);
+    int64_t wall_ns = clock_now().boot_ns - before.wall_ns;
+    return wall_ns - (starved_ns() - before.starved_ns);
 }
 
 bool client_turn(struct client *client, const unsigned *counter, unsigned value, int64_t limit_ns)
@@ -348,7 +358,7 @@ bool client_turn(struct client *client, const unsigned *counter, unsigned value,
 void client_reach(struct client *client, atomic_uint *counter, unsigned value)
 {
     const unsigned never = 0;
-    int64_t end = clock_now().boot_ns + 5 * S;
+    int64_t end = clock_now().boot_ns + PATIENCE_NS;
     while (atomic_load(counter) < value) {
         assert_true(clock_now().boot_ns < end);
         assert_false(client_turn(client, &never, 1, 5 * MS));
@@ -357,7 +367,7 @@ void client_reach(struct client *client, atomic_uint *counter, unsigned value)
 
 void client_finish(struct client *client, struct probe *probe)
 {
-    assert_true(client_turn(client, &probe->answers, 1, 5 * S));
+    assert_true(client_turn(client, &probe->answers, 1, PATIENCE_NS));
     assert_int_equal(probe->answers, 1);
     assert_true(probe->body_terminated);
     assert_true(probe->outcome == TRANSPORT_ANSWERED ? probe->message[0] == '\0' : probe->message[0] != '\0');

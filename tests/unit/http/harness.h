@@ -15,6 +15,8 @@
 
 #define MS INT64_C(1000000)
 #define S INT64_C(1000000000)
+/* For each wait and time limit that is not the subject of its test: longer than any stall of a busy machine. */
+#define PATIENCE_NS (30 * S)
 
 /* ---- server ---- */
 
@@ -42,12 +44,14 @@ void server_start(struct server *server, server_fn *serve);
 void server_stop(struct server *server);
 /* Reads one request into server->last. False at the end of the connection. */
 bool server_read(struct server *server, int fd);
+/* The same, and copies the request for the caller. server->last may soon be the request of another connection. */
+bool server_read_text(struct server *server, int fd, char ret[SERVER_REQUEST_MAX]);
 void server_write(int fd, const char *text);
 void server_write_all(int fd, const char *data, size_t size);
 void server_answer(int fd, int status, const char *body);
 /* Waits for the peer's end, and counts it where it is a reset. */
 void server_wait_end(struct server *server, int fd);
-/* True once `counter` is at least `value`, within two seconds. */
+/* True once `counter` is at least `value`, within PATIENCE_NS. */
 bool server_reaches(atomic_uint *counter, unsigned value);
 void server_copy_last(struct server *server, char text[SERVER_REQUEST_MAX]);
 /* Sleeps in small steps; false when the server is being stopped. */
@@ -83,6 +87,15 @@ struct client {
     int64_t longest_ns; /* the longest dispatch */
 };
 
+/* How long a call kept its thread. Time in which the thread was ready to run, but had no processor, does not count: a busy machine is not
+ * the client's fault. */
+struct turn_clock {
+    int64_t wall_ns, starved_ns;
+};
+
+struct turn_clock turn_clock_read(void);
+int64_t turn_clock_took(struct turn_clock before);
+
 void client_open(struct client *client, const char *host, uint16_t port, const struct http_options *options);
 void client_open_config(struct client *client, const struct kube_config *config, const struct http_options *options);
 void client_close(struct client *client);
@@ -93,9 +106,9 @@ void client_start(struct client *client, struct probe *probe, const struct trans
 void client_cancel(struct client *client, struct probe *probe);
 /* Turns the loop until *counter reaches value (true) or the time is over (false). */
 bool client_turn(struct client *client, const unsigned *counter, unsigned value, int64_t limit_ns);
-/* Turns the loop until a server's counter is at least `value`; asserts that this takes less than 5 s. */
+/* Turns the loop until a server's counter is at least `value`; asserts that this takes less than PATIENCE_NS. */
 void client_reach(struct client *client, atomic_uint *counter, unsigned value);
-/* Turns the loop until the probe has its answer; asserts that it comes within 5 s, once. */
+/* Turns the loop until the probe has its answer; asserts that it comes within PATIENCE_NS, once. */
 void client_finish(struct client *client, struct probe *probe);
 void probe_clear(struct probe *probe);
 

@@ -26,8 +26,7 @@ static void serve_checking(struct server *s, int fd, unsigned index)
 {
     char request[SERVER_REQUEST_MAX], line[64];
     (void)index;
-    while (server_read(s, fd)) {
-        server_copy_last(s, request);
+    while (server_read_text(s, fd, request)) {
         snprintf(line, sizeof line, "\r\nAuthorization: Bearer t%u\r\n", atomic_load(&wanted));
         server_answer(fd, strstr(request, line) ? 200 : 401, "{}");
     }

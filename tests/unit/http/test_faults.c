@@ -1,4 +1,5 @@
 /* What a server or a network can do to a request, and what is told of it. */
+#include <netinet/in.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -94,8 +95,8 @@ static void after_a_timeout_no_old_connection_is_used(void **state)
     (void)state;
     struct probe a = { 0 }, b = { 0 }, c = { 0 };
     open_plain(serve_then_freeze);
-    client_get(&client, &a, "/a", S);
-    client_get(&client, &b, "/b", S);
+    client_get(&client, &a, "/a", PATIENCE_NS);
+    client_get(&client, &b, "/b", PATIENCE_NS);
     client_finish(&client, &a);
     client_finish(&client, &b);
     assert_int_equal(atomic_load(&server.connections), 2);
@@ -104,7 +105,7 @@ static void after_a_timeout_no_old_connection_is_used(void **state)
     client_get(&client, &a, "/frozen", 100 * MS);
     client_finish(&client, &a);
     assert_int_equal(a.outcome, TRANSPORT_TIMED_OUT);
-    client_get(&client, &c, "/again", S); /* not on the other old one, which froze as well */
+    client_get(&client, &c, "/again", PATIENCE_NS); /* not on the other old one, which froze as well */
     client_finish(&client, &c);
     assert_int_equal(c.outcome, TRANSPORT_ANSWERED);
     assert_int_equal(atomic_load(&server.connections), 3);
@@ -132,11 +133,11 @@ static void a_request_lost_on_a_used_connection_may_have_been_sent(void **state)
     (void)state;
     struct probe probe = { 0 };
     open_plain(serve_once_and_vanish);
-    client_get(&client, &probe, "/1", S);
+    client_get(&client, &probe, "/1", PATIENCE_NS);
     client_finish(&client, &probe);
     assert_int_equal(probe.outcome, TRANSPORT_ANSWERED);
     probe_clear(&probe);
-    client_get(&client, &probe, "/2", S);
+    client_get(&client, &probe, "/2", PATIENCE_NS);
     client_finish(&client, &probe);
     assert_int_equal(probe.outcome, TRANSPORT_BROKEN);
     assert_int_equal(atomic_load(&server.requests), 2);
@@ -241,17 +242,17 @@ static void what_becomes_of_a_copy_says_nothing_of_the_first(void **state)
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct probe probe = { 0 };
         int status = cases[i].status;
-        struct transport_request request = { .method = "PUT", .path = "/2", .body = "{}", .body_size = 2, .limit_ns = S };
+        struct transport_request request = { .method = "PUT", .path = "/2", .body = "{}", .body_size = 2, .limit_ns = PATIENCE_NS };
         server.user = &status;
         open_plain(serve_refusing_copies);
-        client_get(&client, &probe, "/1", S);
+        client_get(&client, &probe, "/1", PATIENCE_NS);
         client_finish(&client, &probe);
         assert_int_equal(probe.outcome, TRANSPORT_ANSWERED);
         probe_clear(&probe);
         if (cases[i].write)
             client_start(&client, &probe, &request);
         else
-            client_get(&client, &probe, "/2", S);
+            client_get(&client, &probe, "/2", PATIENCE_NS);
         client_finish(&client, &probe);
         assert_int_equal(atomic_load(&server.requests), 3);
         assert_int_equal(probe.outcome, cases[i].outcome);
@@ -265,14 +266,14 @@ static void what_becomes_of_a_copy_says_nothing_of_the_first(void **state)
 static void connections_that_end_too_early_are_broken(void **state)
 {
     (void)state;
-    expect(serve_reset, S, TRANSPORT_BROKEN, "broke off");
-    expect(serve_reset_within, S, TRANSPORT_BROKEN, "broke off");
-    expect(serve_close, S, TRANSPORT_BROKEN, "broke off");
-    expect(serve_close_within, S, TRANSPORT_BROKEN, "broke off");
-    expect(serve_close_within_chunk, S, TRANSPORT_BROKEN, "broke off");
-    expect(serve_bad_chunk, S, TRANSPORT_BROKEN, "broke off");
-    expect(serve_interim_only, S, TRANSPORT_BROKEN, "broke off");
-    expect(serve_another_protocol, S, TRANSPORT_BROKEN, "broke off");
+    expect(serve_reset, PATIENCE_NS, TRANSPORT_BROKEN, "broke off");
+    expect(serve_reset_within, PATIENCE_NS, TRANSPORT_BROKEN, "broke off");
+    expect(serve_close, PATIENCE_NS, TRANSPORT_BROKEN, "broke off");
+    expect(serve_close_within, PATIENCE_NS, TRANSPORT_BROKEN, "broke off");
+    expect(serve_close_within_chunk, PATIENCE_NS, TRANSPORT_BROKEN, "broke off");
+    expect(serve_bad_chunk, PATIENCE_NS, TRANSPORT_BROKEN, "broke off");
+    expect(serve_interim_only, PATIENCE_NS, TRANSPORT_BROKEN, "broke off");
+    expect(serve_another_protocol, PATIENCE_NS, TRANSPORT_BROKEN, "broke off");
 }
 
 static void an_answer_cut_in_its_headers_has_no_body(void **state)
@@ -280,7 +281,7 @@ static void an_answer_cut_in_its_headers_has_no_body(void **state)
     (void)state;
     struct probe probe = { 0 };
     open_plain(serve_close_within_headers);
-    client_get(&client, &probe, "/x", S);
+    client_get(&client, &probe, "/x", PATIENCE_NS);
     client_finish(&client, &probe);
     assert_int_equal(probe.body_size, 0);
     assert_true(probe.outcome == TRANSPORT_BROKEN);
@@ -315,9 +316,9 @@ static void serve_http2(struct server *s, int fd, unsigned index)
 static void what_is_not_http_is_broken(void **state)
 {
     (void)state;
-    expect(serve_garbage, S, TRANSPORT_BROKEN, "broke off");
-    expect(serve_binary, S, TRANSPORT_BROKEN, "broke off");
-    expect(serve_http2, S, TRANSPORT_BROKEN, "broke off");
+    expect(serve_garbage, PATIENCE_NS, TRANSPORT_BROKEN, "broke off");
+    expect(serve_binary, PATIENCE_NS, TRANSPORT_BROKEN, "broke off");
+    expect(serve_http2, PATIENCE_NS, TRANSPORT_BROKEN, "broke off");
 }
 
 static void serve_large(struct server *s, int fd, unsigned index)
@@ -337,10 +338,10 @@ static void serve_large(struct server *s, int fd, unsigned index)
 static void an_answer_of_10_MB_is_broken_unless_asked_for(void **state)
 {
     (void)state;
-    expect(serve_large, 5 * S, TRANSPORT_BROKEN, "larger than 4194304 bytes");
+    expect(serve_large, PATIENCE_NS, TRANSPORT_BROKEN, "larger than 4194304 bytes");
     struct probe probe = { 0 };
     open_plain(serve_large);
-    struct transport_request request = { .method = "GET", .path = "/x", .limit_ns = 5 * S, .body_max = LARGE };
+    struct transport_request request = { .method = "GET", .path = "/x", .limit_ns = PATIENCE_NS, .body_max = LARGE };
     client_start(&client, &probe, &request);
     client_finish(&client, &probe);
     assert_int_equal(probe.outcome, TRANSPORT_ANSWERED);
@@ -404,8 +405,8 @@ static void serve_one_endless_header(struct server *s, int fd, unsigned index)
 static void a_flood_of_headers_is_broken(void **state)
 {
     (void)state;
-    expect(serve_header_flood, 5 * S, TRANSPORT_BROKEN, "65536 bytes of headers");
-    expect(serve_one_endless_header, 5 * S, TRANSPORT_BROKEN, "");
+    expect(serve_header_flood, PATIENCE_NS, TRANSPORT_BROKEN, "65536 bytes of headers");
+    expect(serve_one_endless_header, PATIENCE_NS, TRANSPORT_BROKEN, "");
 }
 
 static void a_refused_connection_was_not_sent(void **state)
@@ -417,7 +418,7 @@ static void a_refused_connection_was_not_sent(void **state)
     server_stop(&server);
     memset(&client, 0, sizeof client);
     client_open(&client, "127.0.0.1", port, NULL);
-    client_get(&client, &probe, "/x", S);
+    client_get(&client, &probe, "/x", PATIENCE_NS);
     client_finish(&client, &probe);
     assert_int_equal(probe.outcome, TRANSPORT_NOT_SENT);
     assert_non_null(strstr(probe.message, "cannot be reached"));
@@ -434,12 +435,12 @@ static void a_connect_that_hangs_was_not_sent(void **state)
     memset(probes, 0, sizeof probes);
     memset(&client, 0, sizeof client);
     int fd = socket(AF_INET, SOCK_STREAM, 0);
-    struct sockaddr address = { .sa_family = AF_INET };
+    struct sockaddr_in address = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
     socklen_t size = sizeof address;
+    assert_int_equal(bind(fd, (struct sockaddr *)&address, size), 0);
     assert_int_equal(listen(fd, 0), 0);
-    assert_int_equal(getsockname(fd, &address, &size), 0);
-    uint16_t port = (uint16_t)((unsigned char)address.sa_data[0] << 8 | (unsigned char)address.sa_data[1]);
-    client_open(&client, "127.0.0.1", port, NULL);
+    assert_int_equal(getsockname(fd, (struct sockaddr *)&address, &size), 0);
+    client_open(&client, "127.0.0.1", ntohs(address.sin_port), NULL);
     unsigned not_sent = 0;
     for (int i = 0; i < 4; i++)
         client_get(&client, &probes[i], "/x", 200 * MS);
@@ -492,11 +493,12 @@ static void a_request_that_waited_too_long_was_not_sent(void **state)
     memset(probes, 0, sizeof probes);
     open_plain(serve_nothing);
     for (int i = 0; i < 5; i++)
-        client_start(
-            &client, &probes[i],
-            &(struct transport_request){ .method = "GET", .path = "/x", .limit_ns = i < 4 ? S : 100 * MS, .deadline = { .boot_ns = i } });
+        client_start(&client, &probes[i],
+                     &(struct transport_request){
+                         .method = "GET", .path = "/x", .limit_ns = i < 4 ? PATIENCE_NS : 100 * MS, .deadline = { .boot_ns = i } });
     client_finish(&client, &probes[4]);
     assert_int_equal(probes[4].outcome, TRANSPORT_NOT_SENT);
+    client_reach(&client, &server.requests, 4);
     assert_int_equal(atomic_load(&server.requests), 4);
     client_close(&client);
     server_stop(&server);
@@ -509,8 +511,7 @@ static void serve_stream(struct server *s, int fd, unsigned index)
 {
     char request[SERVER_REQUEST_MAX];
     (void)index;
-    while (server_read(s, fd)) {
-        server_copy_last(s, request);
+    while (server_read_text(s, fd, request)) {
         if (strstr(request, "/gone")) {
             server_answer(fd, 410, "{\"code\":410}");
             continue;
@@ -521,8 +522,6 @@ static void serve_stream(struct server *s, int fd, unsigned index)
         server_sleep(s, 30 * MS);
         if (strstr(request, "/silent"))
             server_wait_end(s, fd);
-        if (strstr(request, "/long"))
-            server_sleep(s, 1100 * MS);
         server_write(fd, "7\r\n, world\r\n");
         server_sleep(s, 30 * MS);
         if (strstr(request, "/cut"))
@@ -531,16 +530,34 @@ static void serve_stream(struct server *s, int fd, unsigned index)
     }
 }
 
+static atomic_uint parts_seen;
+
+/* Sends each part of a stream when the client has seen the one before it. The last one comes later than the limit of the request. */
+static void serve_in_step(struct server *s, int fd, unsigned index)
+{
+    (void)index;
+    if (!server_read(s, fd))
+        return;
+    server_write(fd, "HTTP/1.1 200 X\r\nTransfer-Encoding: chunked\r\n\r\n");
+    if (server_reaches(&parts_seen, 1))
+        server_write(fd, "5\r\nhello\r\n");
+    if (server_reaches(&parts_seen, 2) && server_sleep(s, 1100 * MS))
+        server_write(fd, "7\r\n, world\r\n0\r\n\r\n");
+    server_wait_end(s, fd);
+}
+
 static void a_stream_opens_delivers_and_ends(void **state)
 {
     (void)state;
     struct probe probe = { 0 };
-    open_plain(serve_stream);
+    open_plain(serve_in_step);
     client_watch(&client, &probe, "/long", S, 0); /* the limit is for its headers only */
-    assert_true(client_turn(&client, &probe.opens, 1, S));
+    assert_true(client_turn(&client, &probe.opens, 1, PATIENCE_NS));
     assert_int_equal(probe.chunks, 0); /* told before the first event comes */
-    assert_true(client_turn(&client, &probe.chunks, 1, S));
+    atomic_store(&parts_seen, 1);
+    assert_true(client_turn(&client, &probe.chunks, 1, PATIENCE_NS));
     assert_string_equal(probe.data, "hello");
+    atomic_store(&parts_seen, 2);
     client_finish(&client, &probe);
     assert_int_equal(probe.outcome, TRANSPORT_ANSWERED);
     assert_int_equal(probe.status, 200);
@@ -556,7 +573,7 @@ static void a_stream_refused_has_a_body(void **state)
     (void)state;
     struct probe probe = { 0 };
     open_plain(serve_stream);
-    client_watch(&client, &probe, "/gone", S, 0);
+    client_watch(&client, &probe, "/gone", PATIENCE_NS, 0);
     client_finish(&client, &probe);
     assert_int_equal(probe.outcome, TRANSPORT_ANSWERED);
     assert_int_equal(probe.status, 410);
@@ -571,7 +588,7 @@ static void a_stream_cut_is_broken(void **state)
     (void)state;
     struct probe probe = { 0 };
     open_plain(serve_stream);
-    client_watch(&client, &probe, "/cut", S, 0);
+    client_watch(&client, &probe, "/cut", PATIENCE_NS, 0);
     client_finish(&client, &probe);
     assert_int_equal(probe.outcome, TRANSPORT_BROKEN);
     assert_int_equal(probe.status, 200);
@@ -586,7 +603,7 @@ static void a_silent_stream_is_broken_after_its_idle_time(void **state)
     struct probe probe = { 0 };
     open_plain(serve_stream);
     int64_t before = clock_now().boot_ns;
-    client_watch(&client, &probe, "/silent", S, 200 * MS);
+    client_watch(&client, &probe, "/silent", PATIENCE_NS, 200 * MS);
     client_finish(&client, &probe);
     int64_t took = clock_now().boot_ns - before;
     assert_int_equal(probe.outcome, TRANSPORT_BROKEN);
@@ -602,7 +619,7 @@ static void a_stream_without_headers_is_a_timeout(void **state)
     (void)state;
     struct probe probe = { 0 };
     open_plain(serve_nothing);
-    client_watch(&client, &probe, "/x", 100 * MS, 5 * S);
+    client_watch(&client, &probe, "/x", 100 * MS, 2 * PATIENCE_NS);
     client_finish(&client, &probe);
     assert_int_equal(probe.outcome, TRANSPORT_TIMED_OUT);
     assert_int_equal(probe.opens, 0);
@@ -621,8 +638,8 @@ static void a_stream_may_be_cancelled_by_its_own_callback(void **state)
     (void)state;
     struct probe opened = { .then = cancel_itself };
     open_plain(serve_stream);
-    client_watch(&client, &opened, "/x", S, 0);
-    assert_true(client_turn(&client, &opened.opens, 1, S));
+    client_watch(&client, &opened, "/x", PATIENCE_NS, 0);
+    assert_true(client_turn(&client, &opened.opens, 1, PATIENCE_NS));
     assert_false(client_turn(&client, &opened.answers, 1, 150 * MS));
     assert_int_equal(opened.chunks, 0);
     close_plain();
@@ -635,23 +652,24 @@ static void streams_do_not_hold_up_requests_and_have_a_limit(void **state)
     memset(streams, 0, sizeof streams);
     open_plain(serve_stream);
     for (int i = 0; i < HTTP_STREAMS_MAX; i++)
-        client_watch(&client, &streams[i], "/silent", 5 * S, 0);
+        client_watch(&client, &streams[i], "/silent", PATIENCE_NS, 0);
     struct transport_request one_more = { .method = "GET", .path = "/silent", .limit_ns = S, .stream = true };
     static const struct transport_handler handler = { .on_answer = (void (*)(void *, const struct transport_answer *))abort };
     struct transport_call *call = NULL;
     assert_int_equal(client.t.operations->start(client.t.data, &one_more, &handler, NULL, &call), LEASEHOLD_ERR_LIMIT);
     for (int i = 0; i < HTTP_STREAMS_MAX; i++)
-        assert_true(client_turn(&client, &streams[i].chunks, 1, 5 * S));
-    client_get(&client, &probe, "/gone", S);
-    client_start(&client, &other,
-                 &(struct transport_request){ .method = "GET", .path = "/gone", .limit_ns = S, .priority = TRANSPORT_PRIORITY_OTHER });
+        assert_true(client_turn(&client, &streams[i].chunks, 1, PATIENCE_NS));
+    client_get(&client, &probe, "/gone", PATIENCE_NS);
+    client_start(
+        &client, &other,
+        &(struct transport_request){ .method = "GET", .path = "/gone", .limit_ns = PATIENCE_NS, .priority = TRANSPORT_PRIORITY_OTHER });
     client_finish(&client, &probe);
     client_finish(&client, &other);
     assert_int_equal(probe.status, 410);
     assert_int_equal(other.status, 410);
     client_cancel(&client, &streams[0]);
     probe_clear(&streams[0]);
-    client_watch(&client, &streams[0], "/x", S, 0); /* there is room for one again */
+    client_watch(&client, &streams[0], "/x", PATIENCE_NS, 0); /* there is room for one again */
     client_finish(&client, &streams[0]);
     client_close(&client);
     server_stop(&server);
@@ -682,7 +700,7 @@ static void a_stream_may_be_larger_than_any_answer(void **state)
     (void)state;
     struct probe probe = { 0 };
     open_plain(serve_much_stream);
-    client_watch(&client, &probe, "/x", S, 0);
+    client_watch(&client, &probe, "/x", PATIENCE_NS, 0);
     client_finish(&client, &probe);
     assert_int_equal(probe.outcome, TRANSPORT_ANSWERED);
     assert_int_equal(probe.data_size, 320 * 65536);

@@ -84,7 +84,8 @@ static void a_read_goes_round_a_write_that_hangs(void **state)
     assert_int_equal(atomic_load(&server.connections), 3);
     atomic_store(&frozen, 3);
     start_put(&write, 30 * S);
-    let_pass(HTTP_HANGING_NS + 100 * MS);
+    client_reach(&client, &server.requests, 4); /* it hangs from when it has left */
+    let_pass(HTTP_HANGING_NS);
     assert_int_equal(atomic_load(&server.connections), 3);
     assert_true(time_of_get() < S);
     assert_int_equal(atomic_load(&server.connections), 4);
@@ -103,8 +104,7 @@ static void serve_reads(struct server *s, int fd, unsigned index)
 {
     char request[SERVER_REQUEST_MAX];
     (void)index;
-    while (server_read(s, fd)) {
-        server_copy_last(s, request);
+    while (server_read_text(s, fd, request)) {
         if (strncmp(request, "PUT", 3) == 0) {
             server_wait_end(s, fd);
             return;
@@ -122,8 +122,7 @@ static void no_number_of_hanging_writes_keeps_a_read_waiting(void **state)
     open_world(serve_reads);
     for (int i = 0; i < N; i++)
         start_put(&writes[i], 30 * S);
-    for (unsigned i = 0; i < 200 && atomic_load(&server.requests) < N; i++)
-        let_pass(10 * MS);
+    client_reach(&client, &server.requests, N);
     assert_int_equal(atomic_load(&server.requests), N); /* as many again at each step: 4, 8, 16, 32 */
     assert_true(time_of_get() < S);
     assert_int_equal(atomic_load(&server.connections), N + 1);
@@ -141,8 +140,7 @@ static void hanging_requests_have_a_limit(void **state)
     open_world(serve_reads);
     for (int i = 0; i < N; i++)
         start_put(&writes[i], 30 * S);
-    for (unsigned i = 0; i < 400 && atomic_load(&server.requests) < HTTP_LATE_CONNECTIONS_MAX; i++)
-        let_pass(10 * MS);
+    client_reach(&client, &server.requests, HTTP_LATE_CONNECTIONS_MAX);
     let_pass(2 * HTTP_PATIENCE_NS);
     assert_int_equal(atomic_load(&server.requests), HTTP_LATE_CONNECTIONS_MAX);
     for (int i = 0; i < N; i++)

@@ -41,7 +41,7 @@ static void a_get_is_asked_and_answered(void **state)
     server_start(&server, serve_plainly);
     client_open(&client, "127.0.0.1", server.port, &options);
     leasehold_time before = clock_now();
-    client_get(&client, &probe, "/api/v1?watch=false&x=%2F", S);
+    client_get(&client, &probe, "/api/v1?watch=false&x=%2F", PATIENCE_NS);
     client_finish(&client, &probe);
     assert_int_equal(probe.outcome, TRANSPORT_ANSWERED);
     assert_int_equal(probe.status, 200);
@@ -69,7 +69,7 @@ static void bodies_are_sent_as_they_are(void **state)
                                      .content_type = "application/json",
                                      .body = "{\"a\":1}",
                                      .body_size = 7,
-                                     .limit_ns = S,
+                                     .limit_ns = PATIENCE_NS,
                                      .protobuf = true };
     client_start(&client, &probe, &put);
     client_finish(&client, &probe);
@@ -82,14 +82,14 @@ static void bodies_are_sent_as_they_are(void **state)
     assert_null(strstr(request, "Authorization"));
     probe_clear(&probe);
 
-    struct transport_request remove = { .method = "DELETE", .path = "/x", .limit_ns = S };
+    struct transport_request remove = { .method = "DELETE", .path = "/x", .limit_ns = PATIENCE_NS };
     client_start(&client, &probe, &remove);
     client_finish(&client, &probe);
     server_copy_last(&server, request);
     assert_int_equal(strncmp(request, "DELETE /x HTTP/1.1\r\n", 20), 0);
     probe_clear(&probe);
 
-    struct transport_request post = { .method = "POST", .path = "/x", .body = "", .body_size = 0, .limit_ns = S };
+    struct transport_request post = { .method = "POST", .path = "/x", .body = "", .body_size = 0, .limit_ns = PATIENCE_NS };
     client_start(&client, &probe, &post);
     client_finish(&client, &probe);
     server_copy_last(&server, request);
@@ -105,7 +105,7 @@ static void a_connection_is_used_again(void **state)
     open_plain(serve_plainly);
     for (int i = 0; i < 20; i++) {
         struct probe probe = { 0 };
-        client_get(&client, &probe, "/x", S);
+        client_get(&client, &probe, "/x", PATIENCE_NS);
         client_finish(&client, &probe);
         assert_int_equal(probe.status, 200);
         probe_clear(&probe);
@@ -120,9 +120,9 @@ static void other_traffic_has_connections_of_its_own(void **state)
     (void)state;
     struct probe lock = { 0 }, other = { 0 };
     open_plain(serve_plainly);
-    client_get(&client, &lock, "/lock", S);
+    client_get(&client, &lock, "/lock", PATIENCE_NS);
     client_finish(&client, &lock);
-    struct transport_request request = { .method = "GET", .path = "/o", .limit_ns = S, .priority = TRANSPORT_PRIORITY_OTHER };
+    struct transport_request request = { .method = "GET", .path = "/o", .limit_ns = PATIENCE_NS, .priority = TRANSPORT_PRIORITY_OTHER };
     client_start(&client, &other, &request);
     client_finish(&client, &other);
     assert_int_equal(atomic_load(&server.connections), 2);
@@ -197,7 +197,7 @@ static void a_connection_closed_while_idle_is_replaced(void **state)
     open_plain(serve_once_then_close);
     for (unsigned i = 0; i < 5; i++) {
         struct probe probe = { 0 };
-        client_get(&client, &probe, "/x", S);
+        client_get(&client, &probe, "/x", PATIENCE_NS);
         client_finish(&client, &probe);
         assert_int_equal(probe.outcome, TRANSPORT_ANSWERED);
         probe_clear(&probe);
@@ -209,10 +209,9 @@ static void a_connection_closed_while_idle_is_replaced(void **state)
 
 static void serve_headers(struct server *s, int fd, unsigned index)
 {
+    char request[SERVER_REQUEST_MAX];
     (void)index;
-    while (server_read(s, fd)) {
-        char request[SERVER_REQUEST_MAX];
-        server_copy_last(s, request);
+    while (server_read_text(s, fd, request)) {
         if (strstr(request, "/redirect"))
             server_write(fd, "HTTP/1.1 302 X\r\nLocation: /elsewhere\r\nContent-Length: 2\r\n\r\nno");
         else if (strstr(request, "/busy"))
@@ -245,7 +244,7 @@ static void answers_of_every_form_are_read(void **state)
     open_plain(serve_headers);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct probe probe = { 0 };
-        client_get(&client, &probe, cases[i].path, S);
+        client_get(&client, &probe, cases[i].path, PATIENCE_NS);
         client_finish(&client, &probe);
         assert_int_equal(probe.outcome, TRANSPORT_ANSWERED);
         assert_int_equal(probe.status, cases[i].status);
@@ -345,7 +344,7 @@ static void start_the_next(struct probe *probe)
     size_t next = (size_t)(probe - chained) + 1;
     if (next < sizeof chained / sizeof chained[0]) {
         chained[next].then = start_the_next;
-        client_get(probe->client, &chained[next], "/x", S);
+        client_get(probe->client, &chained[next], "/x", PATIENCE_NS);
     }
 }
 
@@ -354,7 +353,7 @@ static void a_callback_may_start_the_next_request(void **state)
     (void)state;
     open_plain(serve_plainly);
     chained[0].then = start_the_next;
-    client_get(&client, &chained[0], "/x", S);
+    client_get(&client, &chained[0], "/x", PATIENCE_NS);
     assert_true(client_turn(&client, &chain_done, 50, 10 * S));
     for (int i = 0; i < 50; i++) {
         assert_int_equal(chained[i].status, 200);
@@ -377,8 +376,8 @@ static void a_callback_may_cancel_another_request(void **state)
     struct probe first = { .then = cancel_the_other }, second = { 0 };
     open_plain(serve_slowly);
     victim = &second;
-    client_get(&client, &first, "/1", S);
-    client_get(&client, &second, "/2", S);
+    client_get(&client, &first, "/1", PATIENCE_NS);
+    client_get(&client, &second, "/2", PATIENCE_NS);
     client_finish(&client, &first);
     if (second.answers == 0) { /* unless the second was the first to be answered */
         assert_false(client_turn(&client, &second.answers, 1, 200 * MS));
@@ -394,9 +393,8 @@ static void serve_the_last(struct server *s, int fd, unsigned index)
 {
     char request[SERVER_REQUEST_MAX];
     (void)index;
-    if (!server_read(s, fd))
+    if (!server_read_text(s, fd, request))
         return;
-    server_copy_last(s, request);
     if (strstr(request, "/last"))
         server_answer(fd, 200, "{}");
     server_wait_end(s, fd);
@@ -484,7 +482,7 @@ static void connections_are_not_inherited(void **state)
     struct probe probe = { 0 };
     open_plain(serve_plainly);
     unsigned before = count_inherited_sockets();
-    client_get(&client, &probe, "/x", S);
+    client_get(&client, &probe, "/x", PATIENCE_NS);
     client_finish(&client, &probe);
     assert_int_equal(atomic_load(&server.connections), 1);
     assert_int_equal(count_inherited_sockets(), before);
@@ -496,10 +494,9 @@ static void connections_are_not_inherited(void **state)
 
 static void serve_the_new_token_only(struct server *s, int fd, unsigned index)
 {
+    char request[SERVER_REQUEST_MAX];
     (void)index;
-    while (server_read(s, fd)) {
-        char request[SERVER_REQUEST_MAX];
-        server_copy_last(s, request);
+    while (server_read_text(s, fd, request)) {
         server_answer(fd, strstr(request, "Bearer new\r\n") ? 200 : 401, "{}");
     }
 }
@@ -526,21 +523,21 @@ static void a_401_reads_the_token_again_and_tries_once_more(void **state)
     client_open(&client, "127.0.0.1", server.port, NULL);
 
     struct probe probe = { 0 };
-    client_get(&client, &probe, "/1", S);
+    client_get(&client, &probe, "/1", PATIENCE_NS);
     client_finish(&client, &probe);
     assert_int_equal(probe.status, 401); /* twice with the old one, then told */
     assert_int_equal(atomic_load(&server.requests), 2);
     probe_clear(&probe);
 
     write_file(path, "new\n");
-    client_get(&client, &probe, "/2", S);
+    client_get(&client, &probe, "/2", PATIENCE_NS);
     client_finish(&client, &probe);
     assert_int_equal(probe.status, 200);
     assert_int_equal(atomic_load(&server.requests), 4);
     probe_clear(&probe);
 
     write_file(path, ""); /* half-written: the last good one goes on */
-    client_get(&client, &probe, "/3", S);
+    client_get(&client, &probe, "/3", PATIENCE_NS);
     client_finish(&client, &probe);
     assert_int_equal(probe.status, 200);
     assert_int_equal(atomic_load(&server.requests), 5);
@@ -557,7 +554,7 @@ static void a_401_for_a_fixed_token_is_told_at_once(void **state)
     client.config.token = (char *)(uintptr_t) "old";
     server_start(&server, serve_the_new_token_only);
     client_open(&client, "127.0.0.1", server.port, NULL);
-    client_get(&client, &probe, "/1", S);
+    client_get(&client, &probe, "/1", PATIENCE_NS);
     client_finish(&client, &probe);
     assert_int_equal(probe.status, 401);
     assert_string_equal(probe.body, "{}");

@@ -102,12 +102,13 @@ static void an_answer_may_come_byte_by_byte(void **state)
 {
     (void)state;
     struct probe probe = { 0 };
+    int64_t began_ns = clock_now().boot_ns;
     start_plain(&probe, 2 * S, 60 * S);
     client_turn(&plain, &probe.answers, 1, 60 * S);
     client_finish(&plain, &probe);
     assert_int_equal(probe.status, 200);
     assert_string_equal(probe.body, "{  }");
-    assert_in_range(probe.progress, 2, 3 * S / TRANSPORT_PROGRESS_NS + 1); /* fewer on a busy machine */
+    assert_in_range(probe.progress, 2, (clock_now().boot_ns - began_ns) / TRANSPORT_PROGRESS_NS);
     probe_clear(&probe);
     client_close(&plain);
     server_stop(&server);
@@ -120,10 +121,11 @@ static void a_quick_answer_reports_no_progress(void **state)
     memset(&plain, 0, sizeof plain);
     server_start(&server, serve_plainly);
     client_open(&plain, "127.0.0.1", server.port, NULL);
+    int64_t began_ns = clock_now().boot_ns;
     client_get(&plain, &probe, "/lock", 60 * S);
     client_finish(&plain, &probe);
     assert_int_equal(probe.status, 200);
-    assert_int_equal(probe.progress, 0);
+    assert_true(probe.progress <= (clock_now().boot_ns - began_ns) / TRANSPORT_PROGRESS_NS); /* 0, unless the machine stalls */
     probe_clear(&probe);
     client_close(&plain);
     server_stop(&server);

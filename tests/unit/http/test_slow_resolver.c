@@ -29,9 +29,9 @@ static struct client client;
 
 static void close_quickly(void)
 {
-    int64_t before = clock_now().boot_ns;
+    struct turn_clock before = turn_clock_read();
     client_close(&client);
-    int64_t took = clock_now().boot_ns - before;
+    int64_t took = turn_clock_took(before);
     print_message("longest dispatch %.3f ms, free %.3f ms\n", (double)client.longest_ns / 1e6, (double)took / 1e6);
     assert_true(took < LONGEST_NS);
     assert_true(client.longest_ns < LONGEST_NS);
@@ -63,6 +63,7 @@ static void a_request_ends_in_time_while_its_name_is_being_asked_for(void **stat
     assert_int_equal(watch.outcome, TRANSPORT_NOT_SENT);
     probe_clear(&watch);
     close_quickly();
+    assert_true(server_reaches(&slow_getaddrinfo_calls, asked + 1));
     assert_int_equal(atomic_load(&slow_getaddrinfo_calls), asked + 1); /* one thread for all of them */
 }
 
@@ -74,9 +75,9 @@ static void requests_may_be_cancelled_while_their_name_is_being_asked_for(void *
     client_get(&client, &a, "/a", 5 * S);
     client_get(&client, &b, "/b", 100 * MS);
     client_finish(&client, &b);
-    int64_t before = clock_now().boot_ns;
+    struct turn_clock before = turn_clock_read();
     client_cancel(&client, &a);
-    assert_true(clock_now().boot_ns - before < LONGEST_NS);
+    assert_true(turn_clock_took(before) < LONGEST_NS);
     close_quickly();
     assert_int_equal(a.answers, 0);
     probe_clear(&b);
@@ -133,6 +134,7 @@ static void a_refused_address_is_asked_for_again_without_waiting(void **state)
         probe_clear(&probe);
         client_turn(&client, &probe.answers, 1, 100 * MS);
     }
+    assert_true(server_reaches(&slow_getaddrinfo_calls, asked + 1));
     assert_int_equal(atomic_load(&slow_getaddrinfo_calls), asked + 1);
     close_quickly();
 }

@@ -264,8 +264,7 @@ static void serve_by_path(struct server *s, int fd, unsigned index)
 {
     char request[SERVER_REQUEST_MAX];
     (void)index;
-    while (server_read(s, fd)) {
-        server_copy_last(s, request);
+    while (server_read_text(s, fd, request)) {
         if (strstr(request, "/never")) {
             server_wait_end(s, fd);
             return;
