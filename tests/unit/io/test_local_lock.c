@@ -14,6 +14,7 @@
 #include <sys/file.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -392,42 +393,52 @@ static void process_that_has_closed_its_lock_is_not_dead(void **state)
     assert_int_equal(look(false), 0);
 }
 
+static int may_end[2]; /* a pipe */
+
 static void hold_for_a_moment(int told)
 {
+    char byte;
+    close(may_end[1]);
     int fd = take(path);
     (void)!local_lock_claim(fd, 0x30000, LOCAL_LOCK_WORK_BELOW, before);
     (void)!write(told, "", 1);
+    (void)!read(may_end[0], &byte, 1);
     usleep(100000);
 }
 
 static void who_waits_for_it_learns_of_its_end(void **state)
 {
     (void)state;
+    assert_int_equal(pipe(may_end), 0);
     pid_t pid = starts(hold_for_a_moment);
     assert_int_equal(look(false), 0);
+    close(may_end[0]);
+    close(may_end[1]);
     assert_int_equal(look(true), 1);
     assert_int_equal(found.nonces[0], 0x30000);
     ends(pid);
 }
 
-static void read_for_a_moment(int told)
+static volatile sig_atomic_t reader_fd;
+
+static void stop_reading(int number)
 {
-    int fd = open(path, O_RDONLY);
-    if (fd < 0 || flock(fd, LOCK_SH) != 0)
-        _exit(1);
-    (void)!write(told, "", 1);
-    usleep(20000);
+    (void)number;
+    close(reader_fd);
 }
 
+/* The reader is in this process: another one might not get the processor in the short time that a candidate waits. */
 static void candidate_is_not_turned_away_by_a_reader(void **state)
 {
     (void)state;
     lives(0x10000);
-    pid_t pid = starts(read_for_a_moment);
+    reader_fd = open(path, O_RDONLY);
+    assert_int_equal(flock(reader_fd, LOCK_SH), 0);
+    signal(SIGALRM, stop_reading);
+    assert_int_equal(setitimer(ITIMER_REAL, &(struct itimerval){ .it_value.tv_usec = 20000 }, NULL), 0);
     int fd = take(path);
     assert_true(fd > 0);
     close(fd);
-    ends(pid);
 }
 
 static void who_ends_with_pid_1_is_known_of_each(void **state)

@@ -94,7 +94,8 @@ static void a_timer_wakes_neither_early_nor_late(void **state)
     loop_timer_set(loop, &timer, at + 1000 * MS);
     loop_timer_set(loop, &timer, at);
     assert_int_equal(loop_dispatch(loop), 0);
-    assert_string_equal(trace, "");
+    if (clock_now().boot_ns < at) /* on a busy machine it is due already */
+        assert_string_equal(trace, "");
     while (trace[0] == '\0') {
         assert_int_equal(loop_wait(loop, 1000 * MS), 1);
         assert_int_equal(loop_dispatch(loop), 0);

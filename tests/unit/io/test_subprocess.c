@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -164,8 +165,12 @@ static bool lives(const char *path)
     file = fopen(name, "r");
     if (!file)
         return false;
-    assert_int_equal(fscanf(file, "%*d %*s %c", &status), 1);
+    int fields = fscanf(file, "%*d %*s %c", &status);
+    bool was_reaped = fields == EOF && errno == ESRCH; /* since the file was opened */
     fclose(file);
+    if (was_reaped)
+        return false;
+    assert_int_equal(fields, 1);
     return status != 'Z' && status != 'X';
 }
 
@@ -194,11 +199,11 @@ static void one_that_takes_too_long_is_killed_with_its_group(void **state)
     free(told.output);
 
     /* One that is given up before its end goes the same way, and nothing is told. */
+    unlink(own);
     unlink(others);
     plugin = start_sh(script, 60 * S, 1000, &told);
-    while (access(own, F_OK) != 0 || access(others, F_OK) != 0)
+    for (struct stat file; stat(own, &file) != 0 || file.st_size == 0;) /* it is written last */
         usleep(10000);
-    usleep(100000);
     subprocess_free(plugin);
     assert_int_equal(told.count, 0);
     assert_true(dies(own) && dies(others));
