@@ -22,6 +22,8 @@
 
 enum { DROP_BY_DROP = 1, ENDLESS = 2, SILENT = 4, REFUSES_WATCH = 8 };
 
+#define PATIENCE_NS UINT64_C(30000000000)
+
 struct bad {
     int fd, how;
     const char *answer; /* after the request's head; NULL: closes at once */
@@ -219,7 +221,7 @@ static void a_lock_with_garbage_in_every_field(void **state)
         assert_int_equal(leasehold_service_open(&s, o), 0);
         leasehold_options_unref(o);
         assert_int_equal(leasehold_group_open(&g, s, "g", LEASEHOLD_CANDIDATE, NULL), 0);
-        uint64_t end_ns = world_boot_ns() + 300000000;
+        uint64_t end_ns = world_boot_ns() + PATIENCE_NS;
         struct leasehold_record r = { .size = sizeof r };
         const leasehold_event *e;
         while (world_boot_ns() < end_ns && leasehold_group_record(g, &r) == 0)

@@ -1,4 +1,5 @@
 /* The library against a development API server, over real sockets. */
+#include <poll.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -14,14 +15,22 @@
 
 #include "world.h"
 
-static leasehold_service *open_service(struct world *w, const char *identity)
+enum { PATIENCE_MS = 30000 };
+#define MS UINT64_C(1000000)
+
+/* Drops the reference to the options. */
+static leasehold_service *open_with(leasehold_options *o)
 {
-    leasehold_options *o = world_options(w, identity);
     leasehold_service *s = NULL;
     if (leasehold_service_open(&s, o) < 0)
         fail_msg("%s", leasehold_options_error(o));
     leasehold_options_unref(o);
     return s;
+}
+
+static leasehold_service *open_service(struct world *w, const char *identity)
+{
+    return open_with(world_options(w, identity));
 }
 
 static leasehold_group *stand(leasehold_service *s, const char *name, int role)
@@ -41,7 +50,7 @@ static void leads_renews_and_releases(void **state)
     char body[8192];
 
     assert_false(leasehold_group_is_leading(g));
-    world_await(s, g, LEASEHOLD_EVENT_STARTED_LEADING, 3000, &e);
+    world_await(s, g, LEASEHOLD_EVENT_STARTED_LEADING, PATIENCE_MS, &e);
     assert_int_equal(leasehold_event_term(e), 1);
     assert_string_equal(leasehold_event_holder(e), "a");
     assert_true(leasehold_event_stop_by_ns(e) > leasehold_event_leading_until_ns(e));
@@ -61,14 +70,14 @@ static void leads_renews_and_releases(void **state)
     assert_string_equal(later.token, term.token);
 
     assert_int_equal(leasehold_service_stop(s), 0);
-    world_await(s, g, LEASEHOLD_EVENT_STOP_WORK, 1000, &e);
+    world_await(s, g, LEASEHOLD_EVENT_STOP_WORK, PATIENCE_MS, &e);
     assert_int_equal(leasehold_event_reason(e), LEASEHOLD_REASON_CLOSED);
     assert_false(leasehold_group_is_leading(g));
     assert_int_equal(leasehold_group_work_stopped(g, 1), 0);
-    world_await(s, g, LEASEHOLD_EVENT_STOPPED_LEADING, 1000, NULL);
-    world_await(s, g, LEASEHOLD_EVENT_CLOSED, 1000, &e);
+    world_await(s, g, LEASEHOLD_EVENT_STOPPED_LEADING, PATIENCE_MS, NULL);
+    world_await(s, g, LEASEHOLD_EVENT_CLOSED, PATIENCE_MS, &e);
     assert_string_equal(leasehold_group_name(leasehold_event_group(e)), "reports");
-    world_await(s, NULL, LEASEHOLD_EVENT_CLOSED, 1000, &e);
+    world_await(s, NULL, LEASEHOLD_EVENT_CLOSED, PATIENCE_MS, &e);
     assert_null(leasehold_event_group(e));
 
     assert_int_equal(world_get(w, "/apis/coordination.k8s.io/v1/namespaces/default/leases/reports", body, sizeof body), 200);
@@ -78,17 +87,27 @@ static void leads_renews_and_releases(void **state)
     world_close(w);
 }
 
+/* A service whose timers are so slow that even a busy machine is faster. */
+static leasehold_service *open_slow_service(struct world *w, const char *identity)
+{
+    leasehold_options *o = world_options(w, identity);
+    assert_int_equal(leasehold_options_set(o, "lease-duration", "120s"), 0);
+    assert_int_equal(leasehold_options_set(o, "renew-deadline", "80s"), 0);
+    assert_int_equal(leasehold_options_set(o, "retry-period", "15s"), 0);
+    return open_with(o);
+}
+
 static void hands_over_within_round_trips(void **state)
 {
     (void)state;
     struct world *w = world_open();
-    leasehold_service *a = open_service(w, "a"), *b = open_service(w, "b");
+    leasehold_service *a = open_slow_service(w, "a"), *b = open_slow_service(w, "b");
     leasehold_group *ga = stand(a, "g", LEASEHOLD_CANDIDATE);
     const leasehold_event *e;
-    world_await(a, ga, LEASEHOLD_EVENT_STARTED_LEADING, 3000, NULL);
+    world_await(a, ga, LEASEHOLD_EVENT_STARTED_LEADING, PATIENCE_MS, NULL);
     assert_int_equal(leasehold_service_start_thread(a), 0);
     leasehold_group *gb = stand(b, "g", LEASEHOLD_CANDIDATE);
-    world_await(b, gb, LEASEHOLD_EVENT_LEADER_CHANGED, 3000, &e);
+    world_await(b, gb, LEASEHOLD_EVENT_LEADER_CHANGED, PATIENCE_MS, &e);
     assert_string_equal(leasehold_event_holder(e), "a");
     char leader[256];
     assert_int_equal(leasehold_group_leader(gb, leader, sizeof leader), 1);
@@ -96,12 +115,12 @@ static void hands_over_within_round_trips(void **state)
     assert_int_equal(leasehold_group_leader(gb, leader, 1), LEASEHOLD_ERR_LIMIT);
 
     assert_int_equal(leasehold_group_resign(ga, 0), 0);
-    world_await(a, ga, LEASEHOLD_EVENT_STOP_WORK, 1000, &e);
+    world_await(a, ga, LEASEHOLD_EVENT_STOP_WORK, PATIENCE_MS, &e);
     assert_int_equal(leasehold_event_reason(e), LEASEHOLD_REASON_RESIGNED);
     uint64_t released_ns = world_boot_ns();
     assert_int_equal(leasehold_group_work_stopped(ga, 1), 0);
-    world_await(b, gb, LEASEHOLD_EVENT_STARTED_LEADING, 3000, &e);
-    assert_true(world_boot_ns() - released_ns < 500000000);
+    world_await(b, gb, LEASEHOLD_EVENT_STARTED_LEADING, PATIENCE_MS, &e);
+    assert_true(world_boot_ns() - released_ns < 3000 * MS); /* a fifth of the retry period */
     assert_true(strtoull(leasehold_event_token(e), NULL, 10) > 0);
     leasehold_service_unref(a);
     leasehold_service_unref(b);
@@ -117,18 +136,34 @@ static void takes_over_after_a_crash_and_not_before(void **state)
     struct world *w = world_open();
     leasehold_service *a = open_service(w, "a"), *b = open_service(w, "b");
     leasehold_group *ga = stand(a, "g", LEASEHOLD_CANDIDATE);
-    world_await(a, ga, LEASEHOLD_EVENT_STARTED_LEADING, 3000, NULL);
+    world_await(a, ga, LEASEHOLD_EVENT_STARTED_LEADING, PATIENCE_MS, NULL);
     leasehold_group *gb = stand(b, "g", LEASEHOLD_CANDIDATE);
-    world_await(b, gb, LEASEHOLD_EVENT_LEADER_CHANGED, 3000, NULL);
+    world_await(b, gb, LEASEHOLD_EVENT_LEADER_CHANGED, PATIENCE_MS, NULL);
     leasehold_service_unref(a);
     uint64_t gone_ns = world_boot_ns();
-    world_await(b, gb, LEASEHOLD_EVENT_STARTED_LEADING, 7000, NULL);
+    world_await(b, gb, LEASEHOLD_EVENT_STARTED_LEADING, PATIENCE_MS, NULL);
     uint64_t waited_ns = world_boot_ns() - gone_ns;
     assert_true(waited_ns > 2000000000 && waited_ns < 4700000000);
     leasehold_service_unref(b);
     leasehold_group_unref(ga);
     leasehold_group_unref(gb);
     world_close(w);
+}
+
+/* Returns the STOP_WORK for which the service wakes its loop by `by_ns`. How late this process gets the processor does not count. */
+static const leasehold_event *woken_to_stop_by(leasehold_service *s, uint64_t by_ns)
+{
+    const leasehold_event *e;
+    struct pollfd fd = { .fd = leasehold_service_fd(s), .events = POLLIN };
+    for (;;) {
+        uint64_t now_ns = world_boot_ns();
+        assert_int_equal(poll(&fd, 1, now_ns < by_ns ? (int)((by_ns - now_ns) / MS) : 0), 1);
+        assert_int_equal(leasehold_service_dispatch(s), 0);
+        while (leasehold_service_next_event(s, &e) > 0)
+            if (leasehold_event_kind(e) == LEASEHOLD_EVENT_STOP_WORK)
+                return e;
+        assert_true(now_ns < by_ns);
+    }
 }
 
 static void stops_in_time_when_the_server_hangs(void **state)
@@ -138,15 +173,15 @@ static void stops_in_time_when_the_server_hangs(void **state)
     leasehold_service *s = open_service(w, "a");
     leasehold_group *g = stand(s, "g", LEASEHOLD_CANDIDATE);
     const leasehold_event *e;
-    world_await(s, g, LEASEHOLD_EVENT_STARTED_LEADING, 3000, NULL);
+    world_await(s, g, LEASEHOLD_EVENT_STARTED_LEADING, PATIENCE_MS, NULL);
     world_fault(w, "{\"action\": \"hang\"}");
     struct leasehold_term term = { .size = sizeof term };
     assert_int_equal(leasehold_group_term(g, &term), 1);
-    world_await(s, g, LEASEHOLD_EVENT_STOP_WORK, 5000, &e);
+    e = woken_to_stop_by(s, term.leading_until_ns + 100 * MS);
     assert_int_equal(leasehold_event_reason(e), LEASEHOLD_REASON_RENEW_DEADLINE);
     assert_false(leasehold_event_must_kill(e));
     assert_true(leasehold_event_stop_by_ns(e) > world_boot_ns());
-    assert_true(leasehold_event_boot_ns(e) - term.leading_until_ns < 100000000);
+    assert_true(leasehold_event_boot_ns(e) >= term.leading_until_ns);
     assert_false(leasehold_group_is_leading(g));
     leasehold_service_unref(s);
     leasehold_group_unref(g);
@@ -204,11 +239,11 @@ static void many_groups_and_observers_share_a_service(void **state)
     assert_int_equal(leasehold_service_start_thread(s), 0);
     assert_int_equal(leasehold_service_start_thread(o), 0);
     for (int i = 0; i < GROUPS; i++) {
-        for (int n = 0; n < 500 && !leasehold_group_is_leading(groups[i]); n++)
+        for (int n = 0; n < PATIENCE_MS / 10 && !leasehold_group_is_leading(groups[i]); n++)
             usleep(10000);
         assert_true(leasehold_group_is_leading(groups[i]));
         struct leasehold_record record = { .size = sizeof record };
-        for (int n = 0; n < 500 && strcmp(record.holder, "a") != 0; n++) {
+        for (int n = 0; n < PATIENCE_MS / 10 && strcmp(record.holder, "a") != 0; n++) {
             usleep(10000);
             assert_true(leasehold_group_record(observed[i], &record) >= 0);
         }
@@ -232,7 +267,7 @@ static void a_forked_child_does_not_lead(void **state)
     struct world *w = world_open();
     leasehold_service *s = open_service(w, "a");
     leasehold_group *g = stand(s, "g", LEASEHOLD_CANDIDATE);
-    world_await(s, g, LEASEHOLD_EVENT_STARTED_LEADING, 3000, NULL);
+    world_await(s, g, LEASEHOLD_EVENT_STARTED_LEADING, PATIENCE_MS, NULL);
     assert_int_equal(leasehold_service_start_thread(s), 0);
     assert_true(leasehold_group_is_leading(g));
     pid_t child = fork();
@@ -310,10 +345,10 @@ static void everything_from_any_thread(void **state)
         assert_int_equal(pthread_create(&thread[i], NULL, strike, &h), 0);
     for (uint64_t n = 1; n <= TERMS; n++) {
         const leasehold_event *e;
-        world_await(h.s, h.g, LEASEHOLD_EVENT_STARTED_LEADING, 5000, &e);
+        world_await(h.s, h.g, LEASEHOLD_EVENT_STARTED_LEADING, PATIENCE_MS, &e);
         assert_int_equal(leasehold_event_term(e), n);
         assert_int_equal(leasehold_group_resign(h.g, 1), 0);
-        world_await(h.s, h.g, LEASEHOLD_EVENT_STOP_WORK, 5000, NULL);
+        world_await(h.s, h.g, LEASEHOLD_EVENT_STOP_WORK, PATIENCE_MS, NULL);
         assert_false(leasehold_group_is_leading(h.g));
         assert_int_equal(leasehold_group_work_stopped(h.g, n), 0);
     }

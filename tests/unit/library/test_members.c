@@ -126,6 +126,8 @@ static void threads_read_while_members_come_and_go(void **state)
     follow_until(s, r, &known, PODS / 2);
     for (int i = 0; i < PODS; i++)
         assert_int_equal(known.there[i], i % 2);
+    for (int ms = 0; atomic_load(&reader.read) == 0 && ms < PATIENCE_MS; ms++) /* on a busy machine it has not begun */
+        poll(NULL, 0, 1);
     atomic_store(&reader.stop, true);
     pthread_join(thread, NULL);
     assert_true(atomic_load(&reader.read) > 0);
