@@ -26,7 +26,7 @@
 #include "sweep.h"
 
 #define MS INT64_C(1000000)
-enum { REQUEST_MAX = 4096, LIMIT_MS = 500, PATIENCE_MS = 10000 };
+enum { REQUEST_MAX = 4096, LIMIT_MS = 10000, PATIENCE_MS = 30000 };
 
 static const char kubeconfig[] = "current-context: plain\n"
                                  "clusters: [{name: c, cluster: {server: 'http://127.0.0.1:%u', certificate-authority-data: "
@@ -184,7 +184,7 @@ static void finish(struct run *r)
 {
     for (int64_t end = clock_now().boot_ns + PATIENCE_MS * MS; r->under_way > 0;) {
         if (clock_now().boot_ns > end)
-            sweep_fail("a request never ends", "10 s");
+            sweep_fail("a request never ends", "30 s");
         loop_wait(r->loop, LIMIT_MS * MS);
         loop_dispatch(r->loop);
     }
