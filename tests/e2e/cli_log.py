@@ -74,6 +74,7 @@ class Log(Workers):
         self.said(log, "started the worker")
         self.request("DELETE", "/apis/coordination.k8s.io/v1/namespaces/default/leases/g")
         self.said(log, "was emptied, removed or damaged while we led: writing it again")
+        wait_for(lambda: self.request("GET", "/apis/coordination.k8s.io/v1/leases")["items"], "the write, which follows that line")
         self.take_over("g")
         self.said(log, "killed the worker: the lock was taken over, changed or deleted")
 
