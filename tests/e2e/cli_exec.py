@@ -22,7 +22,7 @@ n=$(wc -l <runs)
 cat >stdin
 echo "$KUBERNETES_EXEC_INFO" >info
 sleep 0.3
-[ ! -e broken ] || { echo 'the identity provider is away' >&2; exit 3; }
+[ ! -e broken ] || { : >failed; echo 'the identity provider is away' >&2; exit 3; }
 printf 't%s\\nt%s\\n' $((n - 1)) "$n" >tokens.new && mv tokens.new tokens
 [ -e life ] && expiry=',"expirationTimestamp":"'$(date -u -d "@$(($(date +%s) + $(cat life)))" +%Y-%m-%dT%H:%M:%SZ)'"'
 echo '{"apiVersion":"client.authentication.k8s.io/v1beta1","kind":"ExecCredential","status":{"token":"t'"$n"'"'"$expiry"'}}'
@@ -154,11 +154,12 @@ class Plugins(World):
         self.assertEqual(self.lease("g")["spec"]["holderIdentity"], "a")
 
     def test_a_leader_outlives_a_plugin_that_is_away_for_a_while(self):
-        (self.folder / "life").write_text("16")  # asked for anew after 12 s
+        (self.folder / "life").write_text("28")  # asked for anew 7 s before its end, and again 5 s after a failure
         _, events = self.candidate("g", "a")
         wait_for(lambda: self.saw(events, "started_leading"), "a to lead")
         (self.folder / "broken").touch()
-        wait_for(lambda: self.runs() >= 2, "a run in vain")
+        wait_for((self.folder / "failed").exists, "a run in vain")
+        (self.folder / "life").write_text("7")
         (self.folder / "broken").unlink()
         wait_for(lambda: self.runs() >= 4, "two more")
         self.assertEqual([e["event"] for e in events() if e["event"] in ("started_leading", "stopped_leading")], ["started_leading"])
