@@ -179,14 +179,12 @@ class Rights(World):
         for verb in ("get", "create"):
             self.fault(action="refuse", code=403, verb=verb, user_agent=f"tester-{verb}")
             _, events = self.candidate(f"forbidden-{verb}", f"a-{verb}", "--user-agent", f"tester-{verb}")
-            event = wait_for(lambda: self.saw(events, "warning"), "a warning")
-            for part in (verb, "leases", "coordination.k8s.io", "Role"):
-                self.assertIn(part, event["reason"])
+            self.await_warning(events, verb, "leases", "coordination.k8s.io", "Role")
 
-    def test_status_and_wait_that_are_forbidden(self):
+    def test_status_that_is_forbidden(self):
         self.fault(action="refuse", code=403, user_agent="tester")
-        for words, says in ((["status", "g"], ['"get"', "Role"]), (["status"], ['"list"', "Role", "namespace default"]), (["status", "-A"], ['"list"', "ClusterRole", "all namespaces"]),
-                            (["wait", "g", "--for", "none", "--timeout", "500ms"], ["could not be read", "Role"])):
+        for words, says in ((["status", "g"], ['"get"', "Role"]), (["status"], ['"list"', "Role", "namespace default"]),
+                            (["status", "-A"], ['"list"', "ClusterRole", "all namespaces"])):
             result = self.leasehold(*words, "--user-agent", "tester")
             self.assertEqual((result.returncode, result.stdout), (1, ""), words)
             for part in (*says, "leases", "coordination.k8s.io"):

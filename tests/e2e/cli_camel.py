@@ -1,6 +1,7 @@
 """The scenarios that Camel itself tests (lease 5 s, renew deadline 3 s, retry period 1 s, jitter 1.2), with both kinds of lock. Times
 are those of the candidates' own events; the bounds here have room for a busy machine, the simulator has the exact ones."""
 import json
+import signal
 import subprocess
 import time
 import urllib.error
@@ -133,7 +134,7 @@ class Lease(Scenarios, World):
                 "spec": {"holderIdentity": "camel-1", "renewTime": "2024-01-01T00:00:00.000000Z"}}
         before = self.request("POST", LEASES, body)["metadata"]["resourceVersion"]
         _, events = self.stand("g", "a")
-        self.assertIn("provider=camel", wait_for(lambda: self.saw(events, "warning"), "a warning")["reason"])
+        self.await_warning(events, "provider=camel")
         time.sleep(3)
         self.assertEqual(self.lease("g")["metadata"]["resourceVersion"], before, "it was written")
 
@@ -231,8 +232,7 @@ class ConfigMap(Scenarios, World):
             group = f"half{number}"
             self.put({key.replace("G", group): value for key, value in data.items()} | {"foreign": "kept"})
             events = self.stand_warned(group, "--foreign-lease", "5s")
-            warning = wait_for(lambda: self.saw(events, "warning"), "a warning")
-            self.assertIn("cannot be read", warning["reason"])
+            warning = self.await_warning(events, "cannot be read")
             started = wait_for(lambda: self.saw(events, "started_leading"), "the record to be replaced")
             self.assertGreaterEqual(self.at(started) - self.at(warning), 4.5)
             found = self.request("GET", f"{CONFIGMAPS}/leaders")["data"]
@@ -252,9 +252,7 @@ class ConfigMap(Scenarios, World):
     def assert_refused(self, group, *words):
         before = self.request("GET", f"{CONFIGMAPS}/leaders")["metadata"]["resourceVersion"]
         events = self.stand_warned(group)
-        reason = wait_for(lambda: self.saw(events, "warning"), "a warning")["reason"]
-        for word in words:
-            self.assertIn(word, reason)
+        self.await_warning(events, *words)
         time.sleep(3)
         self.assertIsNone(self.saw(events, "started_leading"))
         self.assertEqual(self.request("GET", f"{CONFIGMAPS}/leaders")["metadata"]["resourceVersion"], before, "it was written")
@@ -268,7 +266,10 @@ class ConfigMap(Scenarios, World):
         self.put({})
         self.request("PATCH", f"{CONFIGMAPS}/leaders", {"immutable": True}, "application/merge-patch+json")
         events = self.assert_refused("g", "immutable")
+        candidate = self.started[-1]
+        candidate.send_signal(signal.SIGSTOP)  # or it would create the object between the deletion and our creation
         self.put({}, candidates_run=True)
+        candidate.send_signal(signal.SIGCONT)
         wait_for(lambda: self.saw(events, "started_leading"), "a to lead in the new object")
 
     def test_group_names_are_checked(self):
@@ -326,4 +327,4 @@ class ConfigMap(Scenarios, World):
         self.put({f"filling-{n}": "x" * 30000 for n in range(10)})
         events = self.stand_warned("g")
         wait_for(lambda: self.saw(events, "started_leading"), "a to lead")
-        self.assertIn("several objects", wait_for(lambda: self.saw(events, "warning"), "a warning")["reason"])
+        self.await_warning(events, "several objects")

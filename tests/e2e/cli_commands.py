@@ -1,5 +1,7 @@
 """candidate, status, watch, wait, version, help: against the embedded API server."""
 import json
+import pathlib
+import re
 import resource
 import signal
 import subprocess
@@ -9,6 +11,10 @@ import urllib.request
 
 from e2e.cli_world import KEYS, LEASEHOLD, PATIENCE, SHORT, World, kubeconfig_for, read_events, strange_server
 from support.process import wait_for
+
+
+def has_unread_signal(pid):
+    return not re.search(r"^ShdPnd:\s+0+$", pathlib.Path(f"/proc/{pid}/status").read_text(), re.M)
 
 
 class Commands(World):
@@ -89,14 +95,20 @@ class Commands(World):
 
     def test_one_signal_that_comes_twice_leaves_time_for_the_release(self):
         LONG = ["--lease-duration", "15s", "--renew-deadline", "10s", "--retry-period", "2s"]
+
+        def terminate(process):
+            """The 100 ms in which two signals count as one lie between the times at which the candidate reads them."""
+            process.terminate()
+            wait_for(lambda: process.poll() is not None or not has_unread_signal(process.pid), "it to read the signal", every_s=0.001)
+
         for name, pause_s, code in (("g", 0.005, 0), ("h", 0.15, 128 + signal.SIGTERM)):
             process, events = self.candidate(name, name, *LONG)
             wait_for(lambda: self.saw(events, "started_leading"), "it to lead")
             self.fault(action="delay", ms=1500, verb="update")
             began = time.monotonic()
-            process.terminate()  # timeout(1) signals its child, and then the group that the child is in
+            terminate(process)  # timeout(1) signals its child, and then the group that the child is in
             time.sleep(pause_s)
-            process.terminate()
+            terminate(process)
             if time.monotonic() - began < pause_s + 0.05:  # else this machine is busy
                 self.assertEqual(process.wait(30), code)
 
@@ -141,16 +153,26 @@ class Commands(World):
         observed = self.leasehold("status", "g", "--observe", "-o", "json")
         self.assertEqual((observed.returncode, json.loads(observed.stdout)["validity"]), (0, "observed"))
 
-    def test_nobody_waits_for_who_died_long_ago(self):
+    def test_wait_says_why_it_timed_out_and_doubts_an_old_record(self):
         old = {"holderIdentity": "x", "leaseDurationSeconds": 4, "renewTime": "2020-01-01T00:00:00.000000Z"}
         self.put_lease("g", old)
-        for condition in "leader", "holder=x":
-            result = self.leasehold("wait", "g", "--for", condition, "--timeout", "500ms")
-            self.assertEqual((result.returncode, result.stdout), (1, ""))
-            self.assertIn("x is the holder, but has not renewed since", result.stderr)
-        # A clock that is wrong by years: whoever is seen to renew leads.
         waiting = self.spawn(LEASEHOLD, "wait", "g", "--for", "leader", stdout=subprocess.PIPE, text=True)
-        time.sleep(0.5)
+        wait_for(lambda: self.request("GET", "/leasehold/faults")["watches"], "it to have read the old record")
+
+        # Each of these needs an answer of the server before it times out. They run side by side, so that they can have much time.
+        self.fault(action="refuse", code=403, user_agent="tester")
+        doubt = ["x is the holder, but has not renewed since"]
+        cases = (("g --for leader", doubt), ("g --for holder=x", doubt), ("missing --for leader", ["nobody leads"]),
+                 ("g --for none --user-agent tester", ["could not be read", "Role", "leases", "coordination.k8s.io"]))
+        processes = [self.spawn(LEASEHOLD, "wait", *line.split(), "--timeout", "1500ms", stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+                     for line, _ in cases]
+        for process, (line, says) in zip(processes, cases):
+            stdout, stderr = process.communicate(timeout=PATIENCE)
+            self.assertEqual((process.returncode, stdout), (1, ""), line)
+            for part in says:
+                self.assertIn(part, stderr, line)
+
+        # A clock that is wrong by years: whoever is seen to renew leads.
         self.assertIsNone(waiting.poll())
         lease = self.lease("g")
         lease["spec"]["renewTime"] = "2020-01-01T00:00:02.000000Z"
@@ -295,9 +317,6 @@ class Commands(World):
         self.assertEqual((there.read_text(), set(self.folder.iterdir())), ("#!/bin/sh\nexec false\n", files))
 
     def test_wait(self):
-        result = self.leasehold("wait", "g", "--for", "leader", "--timeout", "300ms")
-        self.assertEqual(result.returncode, 1)
-        self.assertIn("nobody leads", result.stderr)
         self.assertEqual(self.leasehold("wait", "g", "--for", "none", "--timeout", "20s").returncode, 0)
         waiting = self.spawn(LEASEHOLD, "wait", "g", "--for", "holder=a", "--timeout", "50s", stdout=subprocess.PIPE, text=True)
         self.candidate("g", "a")

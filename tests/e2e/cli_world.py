@@ -92,6 +92,12 @@ class World(unittest.TestCase):
     def saw(self, events, name, **fields):
         return next((e for e in events() if e["event"] == name and all(e.get(k) == v for k, v in fields.items())), None)
 
+    def await_warning(self, events, *words):
+        """The warning with these words. It need not be the first: on a busy machine, a request can time out before it."""
+        def find():
+            return next((e for e in events() if e["event"] == "warning" and all(word in e["reason"] for word in words)), None)
+        return wait_for(find, lambda: f"a warning that says {words} in {events()}")
+
 
 def read_events(path):
     lines = pathlib.Path(path).read_text().split("\n")[:-1] if pathlib.Path(path).exists() else []
