@@ -137,10 +137,9 @@ class Balance(World):
         for term in range(1, 5):
             wait_for(lambda: len(self.worked("only")) >= term, "the next term")
             group = self.worked("only")[-1]
-            lease = self.lease(group)
-            lease["spec"] = {"holderIdentity": "operator", "leaseDurationSeconds": 1, "renewTime": "2020-01-01T00:00:00.000000Z"}
-            lease["metadata"].pop("annotations", None)
-            self.request("PUT", f"/apis/coordination.k8s.io/v1/namespaces/default/leases/{group}", lease)
+            spec = {"holderIdentity": "operator", "leaseDurationSeconds": 1, "renewTime": "2020-01-01T00:00:00.000000Z"}
+            patch = [{"op": "replace", "path": "/spec", "value": spec}, {"op": "remove", "path": "/metadata/annotations"}]
+            self.request("PATCH", f"/apis/coordination.k8s.io/v1/namespaces/default/leases/{group}", patch, "application/json-patch+json")
         self.assertLessEqual(list(self.status().values()).count("only"), 1)
         self.assertFalse((self.folder / "only.overlap").exists(), "two of its workers at once")
         candidate.kill()
