@@ -5,7 +5,7 @@ import subprocess
 import time
 
 from e2e.cli_world import LEASEHOLD, STAMPER, Workers
-from support.process import kill_at_one_blow, signal_all, stat_of, tree_of, wait_for
+from support.process import kill_at_one_blow, name_of, signal_all, tree_of, wait_for
 
 # So long that whoever works within a test's patience has not waited for it.
 LONG = ["--lease-duration", "200s", "--renew-deadline", "100s", "--retry-period", "1s"]
@@ -79,7 +79,8 @@ class Duplicates(Workers):
 
     def test_work_that_lives_on_holds_the_local_lock(self):
         flags = [*LONG, "--local-lock", self.lock]
-        script = 'setsid sleep 1000 & echo $! >"$1"; wait'
+        # The pid is written after setsid: before it, the orphan would be killed with the process group of the worker.
+        script = """setsid sh -c 'echo $$ >"$0"; exec sleep 1000' "$1" & wait"""
         first = self.start("first", "sh", "-c", script, "sh", self.folder / "pid", flags=flags)
         orphan = int(wait_for(lambda: (self.folder / "pid").exists() and (self.folder / "pid").read_text(), "the work"))
         self.addCleanup(lambda: subprocess.run(["kill", "-9", str(orphan)], check=False))
@@ -93,18 +94,10 @@ class Duplicates(Workers):
     def test_elector_that_dies_is_followed_at_once(self):
         run = self.started_and_works("first", [*LONG, "--local-lock", self.lock])
         before = self.stamps("first")[-1]
-        elector = next(pid for pid in tree_of(run.pid) if stat_of(pid).parent == run.pid and self.has_connections(pid))
+        elector = next(pid for pid in tree_of(run.pid) if name_of(pid) == "elector")
         os.kill(elector, signal.SIGKILL)
         wait_for(lambda: self.stamps("first")[-1][1] != before[1], "the next worker of the same run")
         self.assert_no_overlap("first")
-
-    @staticmethod
-    def has_connections(pid):
-        """The elector has a connection to the API server; the keeper has only the socketpairs."""
-        with open(f"/proc/{pid}/net/tcp") as table:
-            inodes = {line.split()[9] for line in table.read().splitlines()[1:]}
-        names = (os.readlink(f"/proc/{pid}/fd/{fd}") for fd in os.listdir(f"/proc/{pid}/fd"))
-        return any(name == f"socket:[{inode}]" for name in names for inode in inodes)
 
     def test_bad_input(self):
         for value, part in ((self.folder / "no" / "g.lock", "folder"), (self.folder, "cannot be opened"), ("fd:7", "name a file"), ("/dev/null", "regular file")):
