@@ -140,6 +140,7 @@ class Doctor(World):
             self.assertEqual((result.returncode, result.stdout), (2, ""), result)
             self.assertIn("is no leasehold that campaigns", result.stderr)
         slots = self.spawn(LEASEHOLD, "run", "s", "--slots", "2", "--", "sleep", "1000", stderr=subprocess.DEVNULL)
+        wait_for(pathlib.Path(f"/proc/{slots.pid}/cmdline").read_bytes, "its command line")  # Popen returns before exec(2) has set it
         findings = self.examine("s", "--pid", slots.pid)
         for number in range(2):
             self.one(findings, "rights", "ok", f"get leases/s-{number}, watch leases/s-{number}, update leases/s-{number}")

@@ -164,7 +164,8 @@ class Options(Workers):
                   "contexts": [{"name": "x", "context": {"cluster": "c", "user": "missing"}}]}
         self.kubeconfig.write_text(json.dumps(config))
         log = self.folder / "log"
-        for line in ("status g", "status", "members", "wait g --for none", "resign g", "release g --holder-is-dead a", "doctor g", "watch",
+        # doctor would take the kubeconfig of a candidate for its group whose parent is init. Other tests have such orphans for g.
+        for line in ("status g", "status", "members", "wait g --for none", "resign g", "release g --holder-is-dead a", "doctor no-orphans", "watch",
                      "candidate g", "sidecar h --http 127.0.0.1:0"):
             with log.open("w") as stderr:
                 process = self.spawn(LEASEHOLD, *line.split(), stdout=subprocess.DEVNULL, stderr=stderr)
