@@ -31,7 +31,7 @@ class Outlive(Workers):
         return processes
 
     def heirs(self) -> int:
-        return self.lease("g")["metadata"]["annotations"]["leasehold.dev/term"].count("0000\"") - 1
+        return len(json.loads(self.lease("g")["metadata"]["annotations"]["leasehold.dev/term"]).get("heirs", []))
 
     def work_without_the_server(self) -> None:
         """The leader a is cut off, and works by the promises of b, which is not."""
@@ -65,8 +65,9 @@ class Outlive(Workers):
 
     def test_a_leader_that_is_cut_off_stops_if_it_is_asked_to_hand_over(self) -> None:
         self.work_without_the_server()
-        self.leasehold("resign", "g", "--timeout", "1s")
-        time.sleep(LEASE)
+        self.spawn(LEASEHOLD, "resign", "g", stderr=subprocess.DEVNULL)
+        wait_for(lambda: "leasehold.dev/handover" in self.lease("g")["metadata"]["annotations"], "the request")
+        time.sleep(LEASE + 1)
         over = time.clock_gettime_ns(time.CLOCK_BOOTTIME)
         time.sleep(1)
         self.assertLess(self.stamps("a")[-1][0], over)
