@@ -4,13 +4,12 @@ import pathlib
 import re
 import subprocess
 import tempfile
-import time
 import unittest
 import urllib.error
 import urllib.request
 
 from support import BUILD
-from support.process import end
+from support.process import end, wait_for
 from support.server import DevServer
 
 MANY_GROUPS = BUILD / "many_groups"
@@ -75,6 +74,11 @@ class FullConfigMap(unittest.TestCase):
             except urllib.error.HTTPError as error:
                 self.assertEqual(error.code, 409)  # a renewal came between
 
+    def tokens(self) -> int:
+        items = self.ask("GET", self.collection)["items"]
+        assert isinstance(items, list)
+        return sum('"token"' in value for item in items for value in item["data"].values())
+
     def size_of_a_new_group(self) -> int:
         """As it is acquired, without the token."""
         data = self.ask("GET", f"{self.collection}/leaders")["data"]
@@ -97,7 +101,7 @@ class FullConfigMap(unittest.TestCase):
     def test_newcomers_stop_nobody(self) -> None:
         """Five more groups have room without their tokens, and not with them."""
         process = self.campaign(20, 8, 5, LOOK_S + 10)
-        time.sleep(5)  # the tokens are written with the first renewal
+        wait_for(lambda: self.tokens() == 20, "the tokens, which are written with the first renewal", every_s=0.2)
         self.fill(5 * self.size_of_a_new_group() + 20)
         self.assertEqual(self.result(process).leading, 20)
         seen = self.result(process)
