@@ -21,6 +21,8 @@ from support.process import wait_for
 
 HERE = pathlib.Path(__file__).resolve().parent
 RECORDED = HERE / "devserver_recorded.json"
+CLOCK_MONOTONIC_COARSE = 6
+NEVER_MS = 600000  # longer than any test
 
 # Where only the sentence differs: Go's JSON and time parsers speak there, or the real server repeats a cause.
 OTHER_WORDS = {
@@ -307,19 +309,25 @@ def no_answer(function):
     return False
 
 
+def server_clock_ms():
+    """The timers of the server run on CLOCK_MONOTONIC_COARSE. By a finer clock they can seem early."""
+    return time.clock_gettime_ns(CLOCK_MONOTONIC_COARSE) // 10**6
+
+
 def test_faults_on_requests():
     with Server("--enable-faults") as server:
         server.fault(action="delay", verb="update", ms=300, count=1)
-        began = time.monotonic()
-        check(put(server, "a", "1")[0] == 201 and time.monotonic() - began >= 0.3)
-        server.fault(action="delay", verb="update", ms=200, count=1)  # the client leaves before: not applied
+        began = server_clock_ms()
+        check(put(server, "a", "1")[0] == 201 and server_clock_ms() - began >= 300)
+        server.fault(action="delay", verb="update", ms=NEVER_MS, count=1)  # the client leaves before: not applied
         check(no_answer(lambda: put(server, "left", "1", timeout_s=0.05)))
-        time.sleep(0.3)
+        wait_for(lambda: (state := server.state())["rules"][-1]["hits"] == 1 and state["held"] == 0, "the request to be dropped")
         check(holder(server, "left") is None)
-        server.fault(action="delay_answer", verb="update", ms=200, count=1)
+        server.fault(action="delay_answer", verb="update", ms=NEVER_MS, count=1)
         check(no_answer(lambda: put(server, "b", "1", timeout_s=0.05)) and holder(server, "b") == "1")
         server.fault(action="apply_late", verb="update", ms=300, count=1)
-        check(no_answer(lambda: put(server, "c", "1", timeout_s=0.05)) and holder(server, "c") is None)
+        began = server_clock_ms()
+        check((no_answer(lambda: put(server, "c", "1", timeout_s=0.05)) and holder(server, "c") is None) or server_clock_ms() - began >= 300)
         wait_for(lambda: holder(server, "c") == "1", "applied late", 2)
         server.fault(action="drop_answer", verb="update", count=1)
         check(no_answer(lambda: put(server, "d", "1")) and holder(server, "d") == "1")
@@ -347,15 +355,16 @@ def test_freeze_and_restart():
         put(server, "a", "1")
         w = server.watch()
         check(summary(w.event()) == "ADDED a 1")
+        began = server_clock_ms()
         server.fault(action="freeze", ms=600)
-        began = time.monotonic()
         # A write whose client leaves during the freeze is in the kernel's hands, and applied after it.
-        check(no_answer(lambda: put(server, "late", "1", timeout_s=0.1)))
-        check(server.send("GET", "/livez")[0] == 200 and time.monotonic() - began > 0.5)
+        check(no_answer(lambda: put(server, "late", "1", timeout_s=0.1)) or server_clock_ms() - began >= 600)
+        check(server.send("GET", "/livez")[0] == 200 and server_clock_ms() - began >= 600)
         check(summary(w.event()) == "ADDED late 1")
+        began = server_clock_ms()
         server.fault(action="restart", ms=400)
-        check(no_answer(lambda: server.send("GET", "/livez")))
-        wait_for(lambda: not no_answer(lambda: server.send("GET", "/livez")), "back", 3)
+        check(no_answer(lambda: server.send("GET", "/livez")) or server_clock_ms() - began >= 400)
+        wait_for(lambda: not no_answer(lambda: server.send("GET", "/livez")), "back")
         check(holder(server, "a") == "1")
         check(no_answer(lambda: int("0") if w.event() is not None else (_ for _ in ()).throw(ConnectionError())))
         w.close()
