@@ -12,7 +12,7 @@ import subprocess
 import time
 
 from e2e.cli_world import LEASEHOLD, SHORT, STAMPER, Workers
-from support.process import is_alive, name_of, tree_of, wait_for, whole_lines
+from support.process import is_alive, name_of, signal_all, tree_of, wait_for, whole_lines
 
 PTRACE_SEIZE, WALL = 0x4206, 0x40000000
 PAUSE = ("--on-outage=pause", "--status-file", "status.json")
@@ -63,7 +63,7 @@ class Pause(Workers):
         frozen_at = self.last_stamp("a")
         time.sleep(0.3)
         self.assertEqual(self.last_stamp("a"), frozen_at)
-        self.assertIn('"state":"paused"', (self.folder / "status.json").read_text())
+        wait_for(lambda: '"state":"paused"' in (self.folder / "status.json").read_text(), "the pause in the status file")
         self.recover()
         self.await_event("a", "resumed")
         self.assertEqual(self.works("a", frozen_at)[1], pid)
@@ -174,10 +174,8 @@ class Pause(Workers):
     def test_nothing_frozen_is_left_behind(self) -> None:
         process = self.pause("a")
         worker = self.stamps("a")[-1][1]
-        for pid in tree_of(process.pid):
-            if pid != worker:
-                os.kill(pid, signal.SIGKILL)
-        wait_for(lambda: not os.path.exists(f"/proc/{worker}") or open(f"/proc/{worker}/stat").read().split(") ")[1][0] == "Z", "the worker's end")
+        signal_all([pid for pid in tree_of(process.pid) if pid != worker], signal.SIGKILL)
+        wait_for(lambda: not is_alive(worker), "the worker's end")
 
     def test_a_pause_has_a_limit(self) -> None:
         self.pause("a", "--pause-limit", "500ms")

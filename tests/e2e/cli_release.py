@@ -156,7 +156,7 @@ class Release(Workers):
         self.assert_no_overlap("a", "b")
         self.assert_no_overlap("child", "b")
         # The elector lives a moment longer than the first process, and can release the lease itself.
-        wait_for(lambda: "its lease is released" in self.said() or "nothing to release: b holds g" in self.said(), "the line about the release")
+        wait_for(lambda: re.search("its lease is released|nothing to release: (b|nobody) holds g", self.said()), "the line about the release")
 
     def test_it_follows_one_candidate_after_the_other_and_costs_nothing(self) -> None:
         releaser = self.keep(DECLARED)
@@ -216,6 +216,7 @@ class Release(Workers):
         self.assertEqual(self.holder(), "a")
         self.request("DELETE", "/leasehold/faults")
         self.works("b")
+        wait_for(lambda: "its lease is released" in self.said(), "the line about the release")
         self.assertEqual(len(self.said().splitlines()), 2, self.said())
 
     def test_a_restarted_candidate_finds_the_local_lock_free(self) -> None:
@@ -243,8 +244,9 @@ class Release(Workers):
             first.wait()
             released = self.record(lock)
             self.once(0, "nothing to release: nobody holds g", "--lock", lock, DECLARED)
+            self.forget("a")
             second = self.leads("a", "--lock", lock)
-            time.sleep(1.5)  # a renewal, with which the token comes into the record
+            wait_for(lambda lock=lock: "token" in self.record(lock)[1], "a renewal, with which the token comes into the record")
             self.die(second)
             self.once(0, "a, which led g, has died", "--lock", lock, DECLARED)
             self.assertEqual(self.record(lock), released)

@@ -97,7 +97,7 @@ class Run(Workers):
         self.assertEqual((self.folder / "a.log").read_text(), "up\ndrained\n")
         self.works("b")
         stopped = next(e for e in self.events("a") if e["event"] == "stopped_leading")
-        started = next(e for e in self.events("b") if e["event"] == "started_leading")
+        started = wait_for(lambda: self.saw(lambda: self.events("b"), "started_leading"), "b's event")  # the worker can be faster
         self.assertGreater(started["boottime_ns"], stopped["boottime_ns"])
         for event in self.events("a") + self.events("b"):
             self.assertEqual(set(event), KEYS)
@@ -124,9 +124,10 @@ class Run(Workers):
             keeper = wait_for(lambda: next((p for p in tree_of(process.pid) if name_of(p) == "keeper"), None), "the keeper")
             wait_for(lambda: self.events(identity), "the election")
             os.kill(keeper, signal.SIGSTOP)
-            wait_for(lambda: any(e["event"] == "started_leading" for e in self.events(identity)), "the term")
-            time.sleep(1.5)
-            rule = self.fault(action="hang", resource="leases", name=group, verb=["get", "update"])["rules"][-1]["id"]
+            began_ns = wait_for(lambda: self.saw(lambda: self.events(identity), "started_leading"), "the term")["boottime_ns"]
+            # Only the first renewal succeeds. The answer to one at the time of waking would rightly start the work.
+            rule = self.fault(action="hang", resource="leases", name=group, verb=["get", "update"], skip=1)["rules"][-1]["id"]
+            wait_for(lambda: time.clock_gettime_ns(time.CLOCK_BOOTTIME) > began_ns + 1_500_000_000, "more than half of the deadline")
             if wakes_before:
                 os.kill(keeper, signal.SIGCONT)
             wait_for(lambda: any(e["event"] == "stop_work" for e in self.events(identity)), "the loss")
@@ -189,6 +190,7 @@ class Run(Workers):
         last = self.stamps("a")[-1][0]
         os.kill(self.dev.pid, signal.SIGCONT)
         self.works("a", last)
+        wait_for(lambda: [e["event"] for e in self.events("a")].count("started_leading") > 1, "the event")  # the worker can be faster
         tokens = [int(e["fencing_token"]) for e in self.events("a") if e["event"] == "started_leading"]
         self.assertEqual(tokens, sorted(set(tokens)))
         self.assertEqual(len(tokens), 2)
