@@ -33,7 +33,7 @@ class Priority(Workers):
         self.assert_no_overlap("low", "middle", "high")
 
     def test_an_operator_can_send_the_leader_away(self) -> None:
-        self.work("high", "--priority", "10")
+        self.work("high", "--priority", "10", "--retry-period=1500ms", "--renew-interval=500ms")  # low has one retry period to take over
         self.works("high")
         self.work("low")
         wait_for(lambda: any(event["event"] == "new_leader" for event in self.events("low")), "low")

@@ -15,8 +15,9 @@ from support.overlap import overlap
 from support.process import wait_for
 from support.server import free_port
 
-# A step may last for the stop timeout of 2 s. These take a little less, since they count from the arrival of the answer.
-TIMES = ["--lease-duration", "6s", "--renew-deadline", "3s", "--retry-period", "500ms", "--stop-timeout", "2s"]
+# A step may last for the stop timeout of 2 s. These take a little less, and count from the question.
+# After `resign`, the standby has one retry period before the old leader campaigns again.
+TIMES = ["--lease-duration", "6s", "--renew-deadline", "3s", "--retry-period", "2s", "--stop-timeout", "2s"]
 STEP_S = 1.8
 OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
@@ -44,12 +45,13 @@ class Program(threading.Thread):
 
     def run(self) -> None:
         while not self.ends.is_set():
+            end = time.monotonic() + STEP_S  # not measured afterwards: a delay of this thread is no broken promise
             if not self.may_work():
                 time.sleep(0.01)
                 continue
             begin = time.monotonic()
-            time.sleep(STEP_S)
-            self.steps.append((begin, time.monotonic()))
+            time.sleep(max(0.0, end - begin))
+            self.steps.append((begin, end))
 
 
 class Promises(World):
@@ -230,7 +232,7 @@ class Promises(World):
 
     def test_who_only_watches_does_not_delay_a_handover(self) -> None:
         """A handover in time is a release without a delay, since a promise lasts for 90 s here."""
-        slow = ("--lease-duration", "200s", "--renew-deadline", "100s", "--renew-interval", "1s", "--stop-timeout", "90s")
+        slow = ("--lease-duration", "200s", "--renew-deadline", "100s", "--renew-interval", "1s", "--retry-period", "30s", "--stop-timeout", "90s")
         status = self.folder / "status"
         _, first = self.served("a", *slow)
         wait_for(lambda: ask(first, "/leader?for=0")[0] == 200, "a to lead")
@@ -314,7 +316,7 @@ class Promises(World):
 
     def test_restarts_with_a_shorter_lease_keep_the_promises(self) -> None:
         lock = ("--local-lock", self.folder / "lock")
-        short = ("--lease-duration", "3s", "--renew-deadline", "1500ms", "--stop-timeout", "500ms")
+        short = ("--lease-duration", "3s", "--renew-deadline", "1500ms", "--retry-period", "500ms", "--stop-timeout", "500ms")
         until_ns = self.killed_after_a_promise(*lock)
         for command in "sidecar", "candidate":
             process, port = self.served("a", *lock, *short, command=command)
