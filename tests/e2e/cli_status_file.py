@@ -9,7 +9,7 @@ import struct
 import subprocess
 
 from e2e.cli_world import LEASEHOLD, SHORT, World
-from support.process import wait_for
+from support.process import name_of, tree_of, wait_for
 
 NOTIFY_MOVED_TO = 0x80
 NOTIFY = (NOTIFY_MOVED_TO, 0x2, 0x40, 0x100, 0x200)  # and IN_MODIFY, IN_MOVED_FROM, IN_CREATE, IN_DELETE
@@ -47,8 +47,8 @@ class StatusFile(World):
         return self.spawn(LEASEHOLD, command, group, "--identity", identity, *SHORT, "--status-file", self.path(identity), *more,
                           stdout=subprocess.DEVNULL, **options)
 
-    def run_with_file(self, identity):
-        return self.candidate_with_file(identity, "run", more=("--", "sleep", "1000"))
+    def run_with_file(self, identity, *flags):
+        return self.candidate_with_file(identity, "run", more=(*flags, "--", "sleep", "1000"))
 
     def leads(self, identity):
         def condition():
@@ -63,7 +63,7 @@ class StatusFile(World):
         return wait_for(condition, f"{identity} to name {holder} in its file")
 
     def test_takeover_and_resign(self):
-        a = self.run_with_file("a")
+        a = self.run_with_file("a", "--retry-period=1500ms", "--renew-interval=500ms")  # b has one retry period to take over
         first = self.leads("a")
         self.assertEqual(set(first), KEYS)
         self.assertEqual((first["group"], first["identity"], first["namespace"], first["lock"], first["lock_name"]), ("g", "a", "default", "lease", "g"))
@@ -82,9 +82,10 @@ class StatusFile(World):
         self.assertEqual(self.follows("a", "b")["state"], "standby")
 
     def test_a_worker_that_finishes_its_work_still_has_its_lease(self):
-        self.candidate_with_file("a", "run", more=("--drain-timeout", "1m", "--", "sh", "-c", "trap : TERM; until [ -e done ]; do sleep 0.1; done"),
-                                 cwd=self.folder)
+        script = "trap : TERM; : >ready; until [ -e done ]; do sleep 0.1; done"
+        self.candidate_with_file("a", "run", more=("--drain-timeout", "1m", "--", "sh", "-c", script), cwd=self.folder)
         self.leads("a")
+        wait_for((self.folder / "ready").exists, "the worker's handler")
         self.spawn(LEASEHOLD, "resign", "g", stderr=subprocess.DEVNULL)
         first = wait_for(lambda: (s := self.state("a"))["state"] == "stopping" and s, "the worker to finish")
         later = wait_for(lambda: (s := self.state("a"))["valid_until"] > first["valid_until"] and s, "a renewal in the file")
@@ -115,6 +116,7 @@ class StatusFile(World):
     def test_the_end_is_told(self):
         process = self.run_with_file("a")
         self.leads("a")
+        wait_for(lambda: "sleep" in map(name_of, tree_of(process.pid)), "the worker")  # without it, the status is 0
         process.terminate()
         self.assertEqual(process.wait(30), 128 + signal.SIGTERM)
         last = self.state("a")
