@@ -58,6 +58,7 @@ class Resign(World):
             after = result.stdout.strip()
             self.assertNotEqual(after, before)
             self.assertEqual(self.leader(lock, "g"), after)
+            wait_for(lambda: "stopped_leading" in events[before](), "the end of the term")  # the next leader can be faster
             told = [word for word in events[before]() if word in ("started_leading", "stop_work", "stopped_leading")]
             self.assertEqual(told, ["started_leading", "stop_work", "stopped_leading"])
 
@@ -136,9 +137,9 @@ class Resign(World):
         self.three("lease", "g")
         pods = "/api/v1/namespaces/default/pods"
         pod = self.request("POST", pods, {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "old"}, "spec": {"containers": [{"name": "c", "image": "i"}]}})
-        wait_for(lambda: self.token("lease"), "a renewal")
-        result = self.leasehold("transfer", "g", "--to", "old", "--timeout", "1s")
+        result = self.leasehold("transfer", "g", "--to", "old", "--timeout", "2500ms")  # half of it is left to read the Pod
         self.assertIn("no Pod of that name is running", result.stderr, "it is pending")
+        wait_for(lambda: self.token("lease"), "a renewal")
         pod["status"] = {"phase": "Running"}
         self.request("PUT", f"{pods}/old/status", pod)
         result = self.leasehold("transfer", "g", "--to", "old")
@@ -179,17 +180,18 @@ class Resign(World):
         self.assertEqual(self.leasehold("resign", "free").returncode, 3)
         foreign = {"holderIdentity": "client-go", "leaseDurationSeconds": 600, "renewTime": "2100-01-01T00:00:00.000000Z"}
         self.put_lease("foreign", foreign)
-        result = self.leasehold("resign", "foreign", "--timeout", "2s")
+        result = self.leasehold("resign", "foreign")
         self.assertEqual(result.returncode, 1)
         self.assertIn("not a Leasehold", result.stderr)
         self.assertNotIn("annotations", self.lease("foreign")["metadata"])
 
     def test_who_died_long_ago_leads_no_more(self):
-        self.put_lease("g", {"holderIdentity": "x", "leaseDurationSeconds": 4, "renewTime": "2020-01-01T00:00:00.000000Z"})
-        result = self.leasehold("resign", "g", "--timeout", "1s")
+        self.put_lease("g", {"holderIdentity": "x", "leaseDurationSeconds": 5, "renewTime": "2020-01-01T00:00:00.000000Z"})
+        patient = self.spawn(LEASEHOLD, "resign", "g", stderr=subprocess.DEVNULL)
+        result = self.leasehold("resign", "g", "--timeout", "2500ms")
         self.assertEqual((result.returncode, result.stdout), (1, ""))
         self.assertIn("nobody seems to lead g", result.stderr)
-        self.assertEqual(self.leasehold("resign", "g").returncode, 3)  # once its lease was waited out
+        self.assertEqual(patient.wait(60), 3)  # once its lease was waited out
 
     def test_who_may_not_ask_is_told_the_rule(self):
         self.stand("lease", "g", "a")

@@ -2,6 +2,7 @@
 import json
 import os
 import pathlib
+import re
 import select
 import signal
 import subprocess
@@ -169,9 +170,10 @@ class Streams(World):
 
     def test_events_whose_reader_goes_away_do_not_stop_the_worker(self):
         read_end, write_end = os.pipe()
-        process = self.worker("--events", f"fd:{write_end}", pass_fds=[write_end], stderr=subprocess.PIPE, script="sleep 1; exit 7")
+        process = self.worker("--events", f"fd:{write_end}", pass_fds=[write_end], stdin=subprocess.PIPE, stderr=subprocess.PIPE, script="read _; exit 7")
         os.close(write_end)
         os.close(read_end)
+        process.stdin.close()
         self.assertEqual(process.wait(30), 7)
         self.assertIn(b"cannot write events", process.stderr.read())
 
@@ -208,6 +210,14 @@ class Streams(World):
 
     # ---- what others wrote, on our terminal ----
 
+    def times_out_after_reading(self, timeout_ms, *words):
+        """Runs a command that waits for its whole --timeout. On a busy machine, a short one is over before the command has read the lock."""
+        for factor in (1, 5, 25):
+            result = self.leasehold(*words, "--timeout", f"{factor * timeout_ms}ms")
+            if not re.search("could not be read|did not answer", result.stderr):
+                break
+        return result
+
     def test_names_that_would_steer_the_terminal_are_spelled_out(self):
         self.put_lease("g", {"holderIdentity": STEERS, "leaseDurationSeconds": 600, "renewTime": now_utc()})
         for words in (("status",), ("status", "g"), ("status", "-o", "wide"), ("status", "-A"), ("status", "g", "-o", "name"), ("wait", "g", "--for", "leader")):
@@ -218,12 +228,12 @@ class Streams(World):
         self.assertEqual(json.loads(self.leasehold("status", "g", "-o", "json").stdout)["holder"], STEERS)
         watch = self.spawn(LEASEHOLD, "watch", "g", stdout=subprocess.PIPE, text=True)
         self.assertIn(STEERS_SHOWN, watch.stdout.readline())
-        result = self.leasehold("wait", "g", "--for", "none", "--timeout", "200ms")
+        result = self.times_out_after_reading(200, "wait", "g", "--for", "none")
         self.assertIn(STEERS_SHOWN, result.stderr)
 
     def test_a_lease_without_end_is_not_observed_for_ever(self):
         self.put_lease("g", {"holderIdentity": "x", "leaseDurationSeconds": 2**31 - 1, "renewTime": now_utc()})
-        result = self.leasehold("status", "g", "--observe", "--timeout", "500ms", "-o", "json")
+        result = self.times_out_after_reading(500, "status", "g", "--observe", "-o", "json")
         self.assertEqual((result.returncode, json.loads(result.stdout)["validity"]), (0, "by-record"))
         self.assertIn("--timeout", result.stderr)
 
