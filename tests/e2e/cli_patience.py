@@ -11,9 +11,6 @@ LATE_MS = 1500  # 3.75 s at the defaults
 
 
 class Patience(Workers):
-    def status(self, group: str = "g") -> str:
-        return self.leasehold("status", group).stdout
-
     def test_late_answers_cost_no_term(self) -> None:
         """Late because the write itself takes long, and late although it was applied at once."""
         for identity, action in (("a", "delay"), ("b", "delay_answer")):
@@ -24,9 +21,9 @@ class Patience(Workers):
                 end = time.monotonic() + 14
                 while time.monotonic() < end:
                     time.sleep(0.2)
+                now_ns = time.clock_gettime_ns(time.CLOCK_BOOTTIME)
                 last = self.stamps(identity)[-1]
                 self.assertEqual(last[1], first[1], "another worker")
-                now_ns = time.clock_gettime_ns(time.CLOCK_BOOTTIME)
                 self.assertLess(now_ns - last[0], 1_000_000_000, "the worker stands still")
                 self.request("DELETE", "/leasehold/faults")
 
@@ -63,7 +60,7 @@ class Patience(Workers):
         leader = self.run_worker("a", flags=SCALED)
         self.works("a")
         self.run_worker("b", flags=SCALED)
-        wait_for(lambda: "a" in self.status(), "the leader")
+        wait_for(lambda: self.events("b"), "b to campaign")
         self.fault(action="hang", verb="update", count=1)
         wait_for(lambda: self.request("GET", "/leasehold/faults")["held"] > 0, "a renewal without an answer")
         asked = time.clock_gettime_ns(time.CLOCK_BOOTTIME)

@@ -158,9 +158,10 @@ class Proxies(World):
         self.environment["HTTP_PROXY"] = proxy.address
         self.leads("by-environment")
         self.environment["NO_PROXY"] = "example"
-        asked = len(proxy.asked)
+        unused = self.proxy()  # the first one may still read a request of the candidate
+        self.environment["HTTP_PROXY"] = unused.address
         self.refused("its name cannot be resolved")
-        self.assertEqual(len(proxy.asked), asked)
+        self.assertEqual(unused.asked, [])
 
     def test_a_user_is_told_to_the_proxy_alone(self):
         proxy = self.proxy(user=b"me:SECRET word")

@@ -5,10 +5,11 @@ import grp
 import os
 import pathlib
 import pwd
+import select
 import signal
 import unittest
 
-from e2e.cli_world import LEASEHOLD, SHORT, STAMPER, Workers
+from e2e.cli_world import LEASEHOLD, PATIENCE, SHORT, STAMPER, Workers
 from support.process import is_alive, name_of, signal_all, tree_of, wait_for
 
 ROOT = os.getuid() == 0
@@ -60,7 +61,10 @@ class RunAs(Workers):
         self.addCleanup(os.close, ours)
         process = self.spawn(LEASEHOLD, "run", "g", "--run-as", "nobody", "--", "sh", "-c", "echo three >/dev/stdout", stdout=theirs, stderr=theirs)
         self.assertEqual(process.wait(30), 0)
-        self.assertIn(b"three\r\n", os.read(ours, 4096))
+        shown = b""
+        while b"three\r\n" not in shown and select.select([ours], [], [], PATIENCE)[0]:  # a terminal passes on its bytes later, and in parts
+            shown += os.read(ours, 4096)
+        self.assertIn(b"three\r\n", shown)
         self.assertEqual(os.fstat(theirs).st_uid, 0, "the terminal is root's again")
         os.close(theirs)
 

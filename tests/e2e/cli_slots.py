@@ -205,7 +205,9 @@ class RollOuts(Workers):
         for verb in ("get,list,watch,create,update", "create,update"):
             self.fault(action="refuse", code=403, resource="leases", name="web", verb=verb.split(","))
             names = [f"{name}{len(verb)}" for name in "ab"]
-            processes = [self.begin(name, 1) for name in names]
+            processes = [self.begin(names[0], 1)]
+            self.works(names[0])  # its first event can come before it leads
+            processes.append(self.begin(names[1], 1))
             for name, process in zip(names, processes):
                 self.works(name)
                 log = (self.folder / f"{name}.log").read_text()
