@@ -145,12 +145,17 @@ class Threads(Package):
         self.assertFalse(terms[1].is_valid())
 
     def test_exception_of_work(self) -> None:
+        first_leads = threading.Event()  # or its Lease may never be created
+
         def work(term: leasehold.ThreadTerm) -> None:
+            if term.group.name == "reports-0":
+                first_leads.set()
+            first_leads.wait(PATIENCE_S)
             raise KeyError("broken")
 
         with leasehold.Service(**self.options()) as service:
             with self.assertRaisesRegex(KeyError, "broken"):
-                service.lead([f"reports-{n}" for n in range(50)], work)
+                service.lead([f"reports-{n}" for n in range(50)], work, lease_duration="60s", renew_deadline="40s")  # time for 50 releases
             self.assert_released("reports-0")
             service.campaign("reports-0").close()  # the group was left, and the service still works
 
@@ -192,8 +197,10 @@ class Threads(Package):
         """A program that reads the events itself, and leaves the block before it has confirmed."""
         kinds = []
         with leasehold.Service(**self.options(), statistics=True) as service:
+            self.dev.send_signal(signal.SIGSTOP)  # or the thread of the service may acquire the lock before the next look
             group = service.campaign("reports")
             self.assertIsNone(group.term())
+            self.dev.send_signal(signal.SIGCONT)
             for event in service:
                 kinds.append(event.kind)
                 if event.kind == leasehold.EventKind.STARTED_LEADING:

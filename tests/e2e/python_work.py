@@ -63,7 +63,7 @@ THREADS = {work.__name__.replace("_", "-"): work
 
 # Each group works in another way. A line for each step: the name of the group.
 STEPS = """
-import asyncio, signal, sys, leasehold
+import asyncio, os, signal, sys, time, leasehold
 
 async def steps(name):
     while True:
@@ -93,9 +93,15 @@ async def after_an_error(name):
         except asyncio.TimeoutError:
             print(name, flush=True)
 
+def freeze():
+    time.sleep(0.02)  # the timers expire in the next turn of the loop, and their steps follow the stop in the turn after it
+    loop = asyncio.get_running_loop()
+    loop.call_soon(loop.call_soon, os.kill, os.getpid(), signal.SIGSTOP)
+
 async def main():
     async with leasehold.AsyncService() as service:
         asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, service.stop)
+        asyncio.get_running_loop().add_signal_handler(signal.SIGUSR1, freeze)
         await service.lead(sys.argv[1:], lambda term: globals()[term.group.name.replace("-", "_")](term.group.name))
 
 asyncio.run(main())
@@ -219,8 +225,10 @@ class Handover(Rival):
                 while len(begun) < 2:
                     await asyncio.sleep(0.01)
                 service.stop()
-                loop.call_later(0.2, may_end.set)
-                await asyncio.sleep(PATIENCE_S)
+                try:
+                    await asyncio.sleep(PATIENCE_S)
+                finally:  # the term ends some time after stop()
+                    loop.call_later(0.2, may_end.set)
 
             async with leasehold.AsyncService(**self.options()) as service:
                 await service.lead("reports", work)
@@ -374,7 +382,7 @@ class Freeze(Rival):
         names = ["plain", "gathered", "left", "after-an-error"] + ["grouped"] * hasattr(asyncio, "TaskGroup")
         process = self.run_program(STEPS, *names)
         wait_for(lambda: set(self.out.read_text().split()) == set(names), "work in all groups")
-        process.send_signal(signal.SIGSTOP)
+        process.send_signal(signal.SIGUSR1)  # it stops itself between two steps: a step that has begun continues after the freeze
         groups = [self.rival.campaign(name) for name in names]
         for group in groups:
             wait_for(group.is_leading, f"the rival to lead {group.name}")

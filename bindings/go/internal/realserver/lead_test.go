@@ -124,6 +124,7 @@ func TestLeadUntilCancelled(t *testing.T) {
 		cancel()
 		<-ctx.Done()
 		time.Sleep(100 * time.Millisecond) // the lock is held until this function returns
+		waitFor(t, "the end of the term", func() bool { return !term.Valid() })
 		if _, leads := term.Group.Term(); term.Group.Leader() != term.Group.Identity || leads {
 			t.Errorf("%q leads, and the work may go on: %v", term.Group.Leader(), leads)
 		}
