@@ -19,15 +19,18 @@ import (
 	. "leasehold.dev/leasehold"
 )
 
+// betweenSteps is so long that the freeze, which follows the first steps, does not hit the next ones. A step that has begun ends after it.
+const betweenSteps = 500 * time.Millisecond
+
 // steps are ways to work. Each calls step for each step of the work.
 var steps = map[string]func(ctx context.Context, term Term, step func()){
 	"wait": func(ctx context.Context, term Term, step func()) {
-		for term.Wait(ctx, 10*time.Millisecond) {
+		for term.Wait(ctx, betweenSteps) {
 			step()
 		}
 	},
 	"select": func(ctx context.Context, _ Term, step func()) {
-		ticker := time.NewTicker(10 * time.Millisecond)
+		ticker := time.NewTicker(betweenSteps)
 		defer ticker.Stop()
 		for {
 			select {
@@ -45,7 +48,7 @@ var steps = map[string]func(ctx context.Context, term Term, step func()){
 		// A request can begin before the freeze, and get its answer after it. So the step is its begin.
 		ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GetConn: func(string) { step() }})
 		for {
-			time.Sleep(10 * time.Millisecond)
+			time.Sleep(betweenSteps)
 			request, err := http.NewRequestWithContext(ctx, "GET", os.Getenv("TEST_SERVER")+"/version", nil)
 			if err != nil {
 				panic(err)
