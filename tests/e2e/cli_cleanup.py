@@ -97,7 +97,8 @@ class Cleanup(Workers):
         wait_for(lambda: any(event["event"] == "new_leader" for event in self.events("b")), "b")
         self.fault(action="refuse", code=503, user_agent="cut-off")
         self.works("b")
-        self.works("cleanup")
+        cleanup = self.works("cleanup")[1]
+        wait_for(lambda: not is_alive(cleanup), "its end")  # it may not have stamped since b has begun
         self.assert_no_overlap("a", "cleanup", "b")
 
     def test_one_that_fails_is_logged(self) -> None:
