@@ -5,7 +5,6 @@ from __future__ import annotations
 
 import os
 import pathlib
-import re
 import signal
 import socket
 import subprocess
@@ -13,7 +12,7 @@ import sys
 import tempfile
 import unittest
 
-from support.process import wait_for
+from support.process import status_of, wait_for
 from support.server import DevServer
 
 BUILD = pathlib.Path(sys.argv[1]).resolve()
@@ -24,10 +23,7 @@ CANDIDATES = [name for name in ("only_one_works", "own_loop", "cluster", "pausin
 
 def await_handler(process: subprocess.Popen[bytes], number: int) -> None:
     """An example may start the thread of the library, which logs, before it installs its handlers."""
-    def is_caught() -> bool:
-        (mask,) = re.findall(r"^SigCgt:\s*(\w+)", pathlib.Path(f"/proc/{process.pid}/status").read_text(), re.M)
-        return bool(int(mask, 16) >> (number - 1) & 1)
-    wait_for(is_caught, f"a handler of signal {number}")
+    wait_for(lambda: int(status_of(process.pid)["SigCgt"], 16) >> (number - 1) & 1, f"a handler of signal {number}")
 
 
 class Terminal(unittest.TestCase):

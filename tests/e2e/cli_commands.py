@@ -1,7 +1,5 @@
 """candidate, status, watch, wait, version, help: against the embedded API server."""
 import json
-import pathlib
-import re
 import resource
 import signal
 import subprocess
@@ -10,11 +8,11 @@ import urllib.parse
 import urllib.request
 
 from e2e.cli_world import KEYS, LEASEHOLD, PATIENCE, SHORT, World, kubeconfig_for, read_events, strange_server
-from support.process import wait_for
+from support.process import status_of, wait_for
 
 
 def has_unread_signal(pid):
-    return not re.search(r"^ShdPnd:\s+0+$", pathlib.Path(f"/proc/{pid}/status").read_text(), re.M)
+    return int(status_of(pid)["ShdPnd"], 16) != 0
 
 
 class Commands(World):
@@ -172,7 +170,7 @@ class Commands(World):
             for part in says:
                 self.assertIn(part, stderr, line)
 
-        # A clock that is wrong by years: whoever is seen to renew leads.
+        # The holder's clock may be wrong by years. It counts as the leader once `wait` has seen a renewal.
         self.assertIsNone(waiting.poll())
         lease = self.lease("g")
         lease["spec"]["renewTime"] = "2020-01-01T00:00:02.000000Z"

@@ -11,7 +11,7 @@ import time
 
 import pytest
 from e2e.supervisor_world import Run, Starved, as_test, boot_ns, until
-from support.process import stat_of
+from support.process import stat_of, status_of
 
 PTRACE_SEIZE, WALL = 0x4206, 0x40000000
 PTRACE_DETACH, PTRACE_INTERRUPT, PTRACE_O_TRACEEXIT = 17, 0x4207, 0x40
@@ -246,8 +246,7 @@ def survives_a_long_search(build):
 
 
 def waits_of(pid):
-    text = pathlib.Path(f"/proc/{pid}/status").read_text()
-    return int(status_field(text, "voluntary_ctxt_switches"))
+    return int(status_of(pid)["voluntary_ctxt_switches"])
 
 
 def new_privileges(build):

@@ -59,6 +59,12 @@ def stat_of(pid: int) -> Stat | None:
     return Stat(name, rest[0], int(rest[1]), int(rest[19]), (int(rest[11]) + int(rest[12])) / os.sysconf("SC_CLK_TCK"))
 
 
+def status_of(pid: int) -> dict[str, str]:
+    """The fields of /proc/PID/status."""
+    lines = pathlib.Path("/proc", str(pid), "status").read_text(errors="replace").splitlines()
+    return {name: value.strip() for name, _, value in (line.partition(":") for line in lines)}
+
+
 def is_alive(pid: int) -> bool:
     stat = stat_of(pid)
     return stat is not None and stat.state not in "ZX"

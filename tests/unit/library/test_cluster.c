@@ -369,7 +369,7 @@ static void the_last_reference_is_dropped_within_a_listener(void **state)
     assert_int_equal(leasehold_cluster_start(t.cluster), 0);
     UNTIL(told_locals(&t) == 1);
     UNTIL(thread_count() <= threads); /* a thread of the test before can be listed for a moment after it was joined */
-    assert_int_equal(t.ends, 0);      /* as it is: nobody is told anything any more */
+    assert_int_equal(t.ends, 0);      /* no listener is called after the last reference is dropped */
     world_close(w);
 }
 
