@@ -68,6 +68,15 @@ groups:
     annotations:
       summary: "An outage of the API server would stop the work of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }}"
       description: "No other candidate promises the leader to wait: do at least two more run with --outlive and the same key, and do NetworkPolicies allow UDP between them?"
+  - alert: LeaseholdOnOneMachine
+    # Only for leaders with --outlive. Kubernetes does not move Pods back after a drain. In a rollout, this ends when the next Pod has started.
+    expr: max by (namespace, name) (leasehold_on_one_machine) == 1
+    for: 5m
+    labels:
+      severity: warning
+    annotations:
+      summary: "The loss of one node would stop the work of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} for the long lease"
+      description: "The leader and all its heirs run on one machine. Delete the Pod of an heir while another node has room. `leasehold doctor{{ with $labels.namespace }} -n {{ . }}{{ end }} {{ $labels.name }}` names the heirs."
   - alert: LeaseholdWaitsForLongLease
     # Only in groups with --outlive. A leader that works without the API server is not dead, so it keeps this alert silent.
     expr: min by (namespace, name, command) (leasehold_long_wait_end_time_seconds > 0) unless on (namespace, name) (leader_election_master_status == 1 and leasehold_leader_known)

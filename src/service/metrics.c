@@ -154,6 +154,11 @@ static void put_heirs(FILE *to, const struct metrics_row *rows, size_t count)
     for (size_t i = first; i < count; i++)
         if (rows[i].outlives)
             put_seconds(to, "leasehold_outlive_seconds", &rows[i], (uint64_t)rows[i].outlive_ns);
+    put_family(to, "leasehold_on_one_machine", "gauge",
+               "on the leader: 1 while all its heirs run on its machine, whose loss would cost the long lease");
+    for (size_t i = first; i < count; i++)
+        if (rows[i].outlives)
+            put_sample(to, "leasehold_on_one_machine", &rows[i], rows[i].is_on_one_machine);
 }
 
 /* The command is a label, so that an alert can show it. */

@@ -21,9 +21,10 @@ struct metrics_row {
     bool uncounted; /* there are no figures: leave out the metrics that are made from them */
     struct leasehold_statistics figures;
     int64_t started_s; /* start of this process, in seconds since 1970 */
-    bool outlives;     /* the option outlive is set; the next two are 0 unless this process leads */
+    bool outlives;     /* the option outlive is set; the next three are 0 unless this process leads */
     unsigned heirs;
-    int64_t outlive_ns; /* how long the work may still go on without the API server */
+    bool is_on_one_machine; /* this process and all its heirs */
+    int64_t outlive_ns;     /* how long the work may still go on without the API server */
     /* While this candidate waits for the long lease: until when, in seconds since 1970, and the command that ends the wait. */
     int64_t long_wait_end_s;
     char long_wait_command[MESSAGE_MAX];

@@ -84,11 +84,11 @@ bool heir_parse(const char *text, size_t size, struct heir_message *ret)
 }
 
 int heir_put_address(const struct dialect *d, json_t *object, const char *group, uint64_t nonce, const char *address,
-                     const char *const heirs[RECORD_HEIRS_MAX])
+                     const char *const heirs[RECORD_HEIRS_MAX], bool is_on_one_machine)
 {
     char number[OBJECT_NONCE_SIZE];
-    json_t *json =
-        json_pack("{s:s, s:s, s:[s*, s*]}", "nonce", object_nonce_text(nonce, number), "address", address, "heirs", heirs[0], heirs[1]);
+    json_t *json = json_pack("{s:s, s:s, s:[s*, s*], s:o*}", "nonce", object_nonce_text(nonce, number), "address", address, "heirs",
+                             heirs[0], heirs[1], "oneMachine", is_on_one_machine ? json_true() : NULL);
     char *text = json_dumps(json, JSON_COMPACT);
     int error = text ? note_put(d, object, group, HEIR_ADDRESS_NOTE, text) : LEASEHOLD_ERR_MEMORY;
     free(text);
@@ -96,20 +96,38 @@ int heir_put_address(const struct dialect *d, json_t *object, const char *group,
     return error;
 }
 
-void heir_read_address(const struct dialect *d, const json_t *object, const char *group, uint64_t nonce, char ret[HEIR_ADDRESS_MAX])
+/* Returns a field of the note `address`, or NULL if the note is not from the leader with this nonce. The caller owns the value. */
+static json_t *read_field(const struct dialect *d, const json_t *object, const char *group, uint64_t nonce, const char *name)
 {
     json_t *note = note_read(d, object, group, HEIR_ADDRESS_NOTE);
-    const char *address = object_text(json_object_get(note, "address"));
-    snprintf(ret, HEIR_ADDRESS_MAX, "%s", address && object_nonce(json_object_get(note, "nonce")) == nonce ? address : "");
+    json_t *value = object_nonce(json_object_get(note, "nonce")) == nonce ? json_incref(json_object_get(note, name)) : NULL;
     json_decref(note);
+    return value;
+}
+
+void heir_read_address(const struct dialect *d, const json_t *object, const char *group, uint64_t nonce, char ret[HEIR_ADDRESS_MAX])
+{
+    json_t *value = read_field(d, object, group, nonce, "address");
+    const char *address = object_text(value);
+    snprintf(ret, HEIR_ADDRESS_MAX, "%s", address ? address : "");
+    json_decref(value);
 }
 
 json_t *heir_read_names(const struct dialect *d, const json_t *object, const char *group, uint64_t nonce)
 {
-    json_t *note = note_read(d, object, group, HEIR_ADDRESS_NOTE), *names = json_object_get(note, "heirs");
-    names = object_nonce(json_object_get(note, "nonce")) == nonce && json_is_array(names) ? json_incref(names) : NULL;
-    json_decref(note);
-    return names;
+    json_t *names = read_field(d, object, group, nonce, "heirs");
+    if (json_is_array(names))
+        return names;
+    json_decref(names);
+    return NULL;
+}
+
+bool heir_read_one_machine(const struct dialect *d, const json_t *object, const char *group, uint64_t nonce)
+{
+    json_t *value = read_field(d, object, group, nonce, "oneMachine");
+    bool is_on_one_machine = json_is_true(value);
+    json_decref(value);
+    return is_on_one_machine;
 }
 
 void heir_read_withdrawals(const struct dialect *d, const json_t *object, const char *group, struct withdrawals *ret)

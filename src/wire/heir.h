@@ -41,16 +41,20 @@ bool heir_parse(const char *text, size_t size, struct heir_message *ret);
 struct dialect;
 
 /* The note `address` beside the record: where the leader receives these messages, and for people the identities of its heirs,
- * {"nonce": "…", "address": "10.1.2.9:4041", "heirs": ["b", "c"]}. */
+ * {"nonce": "…", "address": "10.1.2.9:4041", "heirs": ["b", "c"]}. It has "oneMachine": true only while the leader and all its heirs run on
+ * one machine. */
 #define HEIR_ADDRESS_NOTE "address"
+#define HEIR_SPREAD_ADVICE "start a standby on another machine, for example by deleting the Pod of an heir while another node has room"
 
 /* `heirs`: NULL for those that are not known. */
 int heir_put_address(const struct dialect *d, json_t *object, const char *group, uint64_t nonce, const char *address,
-                     const char *const heirs[RECORD_HEIRS_MAX]);
+                     const char *const heirs[RECORD_HEIRS_MAX], bool is_on_one_machine);
 /* Writes the address of the leader with this nonce, or "". */
 void heir_read_address(const struct dialect *d, const json_t *object, const char *group, uint64_t nonce, char ret[HEIR_ADDRESS_MAX]);
 /* Returns the identities of the heirs of the leader with this nonce, or NULL. The caller owns the array. */
 json_t *heir_read_names(const struct dialect *d, const json_t *object, const char *group, uint64_t nonce);
+/* Returns true if the leader with this nonce reports that all its heirs run on its machine. */
+bool heir_read_one_machine(const struct dialect *d, const json_t *object, const char *group, uint64_t nonce);
 
 /* The note `withdrawn`: {"ids": ["6b80427ea3c80000"]}, see election/withdrawal.h. */
 #define HEIR_WITHDRAWN_NOTE "withdrawn"

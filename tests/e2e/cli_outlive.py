@@ -103,6 +103,19 @@ class Outlive(Workers):
         self.works("d")
         self.assertLess(time.monotonic() - began, LEASE)
 
+    def test_doctor_reports_heirs_on_the_machine_of_the_leader(self) -> None:
+        def spread() -> list[dict[str, str]]:
+            findings = map(json.loads, self.leasehold("doctor", "g", "-o", "json").stdout.splitlines())
+            return [finding for finding in findings if finding["what"] == "spread"]
+
+        _, b = self.work("a", "b")
+        finding, = spread()
+        self.assertRegex(finding["finding"], "^a and its heir b run on one machine: if it is lost, no worker runs for 1m7s$")
+        self.assertIn("deleting the Pod of an heir", finding["advice"])
+        b.terminate()
+        wait_for(lambda: self.heirs() == 0, "a record without heirs")
+        self.assertEqual(spread(), [])
+
     def test_a_leader_that_is_wrongly_declared_dead(self) -> None:
         """It is cut off from the server. Its heir is not, and promises nothing more before the lease is released."""
         self.work_without_the_server()

@@ -192,6 +192,7 @@ struct doctor_lock {
     int64_t assumed_lease_ns;        /* how long to wait for a holder whose record has no lease duration */
     bool outlives;                   /* the option outlive is set */
     char heirs[DOCTOR_TEXT_MAX / 3]; /* of the holder, as in "its heirs b and c" */
+    bool is_on_one_machine;          /* the holder and all its heirs */
     /* Why and until when candidates wait for the long lease, or "", and the command that ends the wait. */
     char wait[MESSAGE_MAX], command[MESSAGE_MAX];
     bool is_withdrawn; /* the work cannot go on by promises */

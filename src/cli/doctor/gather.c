@@ -399,6 +399,7 @@ static void read_object(const struct examination *x, const json_t *object, struc
     json_t *heirs = heir_read_names(x->dialect, object, x->group, l->record.mark.nonce);
     list_heirs_text(heirs, l->heirs);
     json_decref(heirs);
+    l->is_on_one_machine = heir_read_one_machine(x->dialect, object, x->group, l->record.mark.nonce);
     l->refusal = x->dialect->refuse(object, x->group, refusal, MESSAGE_MAX) ? refusal : NULL;
     l->deleting = object_text(json_object_get(meta, "deletionTimestamp")) != NULL;
     if (created)

@@ -7,6 +7,7 @@
 #include "cli/doctor/doctor.h"
 #include "settings/options.h"
 #include "base/time_text.h"
+#include "wire/heir.h"
 #include "wire/highest_token.h"
 #include "wire/managers.h"
 
@@ -98,14 +99,18 @@ static void judge_foreign(const struct doctor_lock *l, struct doctor_report *r)
         doctor_advise(r, "another elector, such as client-go's, uses the same lock; if that is not intended, choose another --lock-name");
 }
 
+static bool has_heirs(const struct doctor_lock *l)
+{
+    return record_has_marked_holder(&l->record) && l->record.mark.heir[0] && !l->is_withdrawn;
+}
+
 static void judge_wait(const struct doctor_lock *l, struct doctor_report *r)
 {
     const struct record *record = &l->record;
     char until[TIME_TEXT_MICRO_SIZE];
     int64_t until_us = record->renew_us + record->duration_ms * 1000;
     time_text_format(until_us, until);
-    bool has_heirs = record_has_marked_holder(record) && record->mark.heir[0] && !l->is_withdrawn;
-    if (has_heirs && l->now_us < until_us)
+    if (has_heirs(l) && l->now_us < until_us)
         doctor_find(r, DOCTOR_WARN, "lock", "%s %s: the work of %s may go on until %.19s UTC by promises of %s; %s", l->kind, l->name,
                     record->holder, until, l->heirs, l->wait);
     else
@@ -134,6 +139,18 @@ static void judge_heirs(const struct doctor_lock *l, struct doctor_report *r)
         doctor_find(r, DOCTOR_OK, "heirs", "the work of %s can go on without the API server, by promises of %s", l->record.holder,
                     l->heirs);
     }
+}
+
+/* The lock has all the facts, so this needs no option. */
+static void judge_spread(const struct doctor_lock *l, struct doctor_report *r)
+{
+    char lease[SETTING_DURATION_MAX];
+    if (!has_heirs(l) || !l->is_on_one_machine)
+        return;
+    age_text(l->record.duration_ms * 1000, lease);
+    doctor_find(r, DOCTOR_WARN, "spread", "%s and %s run on one machine: if it is lost, no worker runs for %s", l->record.holder, l->heirs,
+                lease);
+    doctor_advise(r, HEIR_SPREAD_ADVICE);
 }
 
 static void judge_held(const struct doctor_lock *l, struct doctor_report *r)
@@ -173,6 +190,7 @@ static void judge_record(const struct doctor_lock *l, struct doctor_report *r)
     case RECORD_HELD:
         judge_held(l, r);
         judge_heirs(l, r);
+        judge_spread(l, r);
         judge_foreign(l, r);
         break;
     case RECORD_UNREADABLE:

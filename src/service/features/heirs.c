@@ -218,8 +218,9 @@ static void heirs_look(leasehold_group *g, json_t *object, const struct record *
     if (election_state(&g->election) == ELECTION_LEADER) {
         heirs_log_outage(h);
         heirs_log(h);
+        heirs_log_spread(h);
     } else {
-        h->outage_ns = h->alone_ns = 0;
+        h->outage_ns = h->alone_ns = h->one_machine_ns = 0;
         memset(h->logged, 0, sizeof h->logged);
     }
     if (renews(&g->election))

@@ -10,15 +10,36 @@
 #include "service/features/notice.h"
 
 enum { HEIRS_TEXT_MAX = 2 * LEASEHOLD_IDENTITY_MAX + 8 };
+/* In a rollout, the heirs can be on the leader's machine until the next Pod has started. */
+enum { ONE_MACHINE_QUIET_LEASES = 4 };
+
+static const struct known *find_heir(const struct heirs *h, uint64_t seat)
+{
+    for (int k = 0; k < HEIRS_KNOWN_MAX && seat; k++)
+        if (h->known[k].nonce == seat)
+            return &h->known[k];
+    return NULL;
+}
 
 static void find_names(const struct heirs *h, const uint64_t heir[RECORD_HEIRS_MAX], const char *ret[RECORD_HEIRS_MAX])
 {
     for (int i = 0; i < RECORD_HEIRS_MAX; i++) {
-        ret[i] = NULL;
-        for (int k = 0; k < HEIRS_KNOWN_MAX && heir[i]; k++)
-            if (h->known[k].nonce == heir[i])
-                ret[i] = h->known[k].identity;
+        const struct known *k = find_heir(h, heir[i]);
+        ret[i] = k ? k->identity : NULL;
     }
+}
+
+/* Returns true if the loss of our machine would cost the long lease. One heir that survives prevents this, but no other standby does.
+ * Without heirs there is no long lease. A machine that is not known counts as another one. */
+static bool is_on_one_machine(const struct heirs *h, const uint64_t heir[RECORD_HEIRS_MAX])
+{
+    uint64_t ours = h->group->service->host.peers.place;
+    for (int i = 0; i < RECORD_HEIRS_MAX && heir[i]; i++) {
+        const struct known *k = find_heir(h, heir[i]);
+        if (!k || k->place != ours)
+            return false;
+    }
+    return heir[0] && ours;
 }
 
 /* Writes the heirs of our record, as in "b and c". */
@@ -54,6 +75,32 @@ void heirs_log(struct heirs *h)
                 "%s: no other candidate promises to wait, so an outage of the API server stops the work; others need the option outlive, "
                 "the same key, and a way to %s by UDP",
                 h->group->name, h->group->service->host.peers.address);
+}
+
+void heirs_log_spread(struct heirs *h)
+{
+    const leasehold_group *g = h->group;
+    const struct record *record = election_record(&g->election);
+    int64_t now_ns = service_now(g->service).boot_ns;
+    char lease[SETTING_DURATION_MAX], heirs[HEIRS_TEXT_MAX];
+    if (!is_on_one_machine(h, record->mark.heir)) {
+        if (h->one_machine_ns == LEASEHOLD_NEVER)
+            service_log(g->service, LEASEHOLD_LOG_WARNING, "%s: the loss of this machine no longer costs the long lease", g->name);
+        h->one_machine_ns = 0;
+        return;
+    }
+
+    if (h->one_machine_ns == 0)
+        h->one_machine_ns = now_ns;
+    if (now_ns - h->one_machine_ns < ONE_MACHINE_QUIET_LEASES * election_settings(&g->election)->lease_duration_ns)
+        return;
+
+    h->one_machine_ns = LEASEHOLD_NEVER;
+    write_heirs(h, heirs);
+    setting_duration_text(record->duration_ms / 1000 * NS_PER_S, lease);
+    service_log(g->service, LEASEHOLD_LOG_WARNING,
+                "%s: the leader and all its heirs (%s) run on one machine: if it is lost, no worker runs for %s; " HEIR_SPREAD_ADVICE,
+                g->name, heirs, lease);
 }
 
 /* Returns for how long the work may still go on without a renewal. */
@@ -93,6 +140,7 @@ void heirs_count(const leasehold_group *g, struct metrics_row *row)
         return;
     for (int i = 0; i < RECORD_HEIRS_MAX; i++)
         row->heirs += election_record(e)->mark.heir[i] != 0;
+    row->is_on_one_machine = is_on_one_machine(g->heirs, election_record(e)->mark.heir);
     if (row->heirs)
         row->outlive_ns = time_max(left_ns(g->heirs), 0);
 }
@@ -112,5 +160,6 @@ int heirs_put(const leasehold_group *g, json_t *object, const struct election_wr
     if (!g->heirs || write->purpose == ELECTION_RELEASE)
         return 0;
     find_names(g->heirs, write->record.mark.heir, names);
-    return heir_put_address(g->lock->dialect, object, g->name, election_nonce(&g->election), g->service->host.peers.address, names);
+    return heir_put_address(g->lock->dialect, object, g->name, election_nonce(&g->election), g->service->host.peers.address, names,
+                            is_on_one_machine(g->heirs, write->record.mark.heir));
 }

@@ -37,10 +37,13 @@ struct heirs {
     int64_t outage_ns;                 /* when we sent the last renewal before an outage in which the work goes on; 0: there is none */
     uint64_t logged[RECORD_HEIRS_MAX]; /* the heirs that the log has named */
     int64_t alone_ns;                  /* since when we lead without an heir; 0: we do not; LEASEHOLD_NEVER: the log says so */
+    int64_t one_machine_ns;            /* since when all heirs run on our machine; 0 and LEASEHOLD_NEVER as above */
 };
 
 /* Logs who our heirs are, or that an outage would end the work since there are none. */
 void heirs_log(struct heirs *h);
+/* Logs that the loss of this machine would cost the long lease, and when it no longer would. */
+void heirs_log_spread(struct heirs *h);
 /* Logs that the work outlives an outage, and when it no longer has to. */
 void heirs_log_outage(struct heirs *h);
 

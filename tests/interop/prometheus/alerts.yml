@@ -135,6 +135,23 @@ tests:
         summary: An outage of the API server would stop the work of g
         description: "No other candidate promises the leader to wait: do at least two more run with --outlive and the same key, and do NetworkPolicies allow UDP between them?"
 
+- name: a drain leaves leader and heirs on one machine until an heir is moved; the rollout of another group does so for four minutes
+  interval: 15s
+  input_series:
+  - {series: 'leasehold_on_one_machine{namespace="a", name="g", pod="1"}', values: "1x11 0x48"}
+  - {series: 'leasehold_on_one_machine{namespace="a", name="g", pod="2"}', values: "0x11 1x27 0x20"}
+  - {series: 'leasehold_on_one_machine{namespace="b", name="g", pod="1"}', values: "0x7 1x16 0x35"}
+  alert_rule_test:
+  - alertname: LeaseholdOnOneMachine
+    eval_time: 6m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: a, name: g}
+      exp_annotations:
+        summary: The loss of one node would stop the work of a/g for the long lease
+        description: "The leader and all its heirs run on one machine. Delete the Pod of an heir while another node has room. `leasehold doctor -n a g` names the heirs."
+  - alertname: LeaseholdOnOneMachine
+    eval_time: 11m
+
 - name: the only candidate crashes every 30 s and is started anew at once; that of another namespace is restarted by hand, twice
   interval: 15s
   input_series:

@@ -342,6 +342,13 @@ static void a_lock_whose_holder_has_heirs(void **state)
     assert_int_equal(r.count, 2);
     found(&r, DOCTOR_OK, "a leads with Lease g, renewed 2s ago", "");
     found(&r, DOCTOR_OK, "the work of a can go on without the API server, by promises of its heirs b and c", "");
+    l.is_on_one_machine = l.is_withdrawn = true;
+    r.count = 0;
+    doctor_judge_lock(&l, &r);
+    assert_int_equal(r.count, 2);
+    l.is_withdrawn = false;
+    doctor_judge_lock(&l, &r);
+    found(&r, DOCTOR_WARN, "a and its heirs b and c run on one machine: if it is lost, no worker runs for 60m", "another machine");
     l.record.renew_us = NOW_US - 300 * SECOND_US;
     snprintf(l.wait, sizeof l.wait, "candidates wait");
     snprintf(l.command, sizeof l.command, "leasehold release");

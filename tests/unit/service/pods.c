@@ -86,6 +86,8 @@ static void trace(void *user, int level, const char *line)
 {
     const struct pods *p = user;
     const char *seed = getenv("TRACE");
+    if (p->on_log)
+        p->on_log(line);
     if (seed && strtoul(seed, NULL, 10) == p->seed && level <= LEASEHOLD_LOG_WARNING)
         printf("%8lld %s\n", (long long)p->now_ms, line);
 }
@@ -124,8 +126,7 @@ static void start_container(struct pods *p, struct pod *pod)
     }
 
     assert_int_equal(leasehold_service_open(&pod->service, o), 0);
-    pod->service->host.peers =
-        (struct service_peers){ .send = send_datagram, .address = ADDRESS, .place = (uint64_t)pod->name[0] % 2, .data = p };
+    pod->service->host.peers = (struct service_peers){ .send = send_datagram, .address = ADDRESS, .place = pod->machine, .data = p };
     for (int i = 0; i < p->group_count && i < PODS_GROUPS_MAX; i++)
         assert_int_equal(leasehold_group_open(&pod->groups[i], pod->service, names[i], LEASEHOLD_CANDIDATE, NULL), 0);
     leasehold_options_unref(o);
@@ -284,6 +285,7 @@ void pods_add(struct pods *p, struct version *v, int count)
             continue;
         *pod = (struct pod){ .version = v, .starts_at_ms = p->now_ms + pods_random(p, 2000) };
         snprintf(pod->name, sizeof pod->name, "%c-%.3s-%u", 'a' + pods_random(p, 26), v->revision ? v->revision : "x", p->created++ % 1000);
+        pod->machine = (uint64_t)pod->name[0] % 2;
         leasehold_testing_put_pod(p->server, pod->name, "app=g", true);
         count--;
     }

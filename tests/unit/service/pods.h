@@ -26,7 +26,7 @@ struct pod {
     leasehold_group *groups[PODS_GROUPS_MAX], *works_for;
     struct rollout rollout;
     char name[16];
-    uint64_t term;
+    uint64_t term, machine;
     int64_t starts_at_ms, works_since_ms, stops_at_ms;
     int restarts;
     bool is_deleted;
@@ -42,6 +42,7 @@ struct pods {
     unsigned seed;
     int group_count;
     bool has_configmap, has_selector, outlives;
+    void (*on_log)(const char *line); /* may be NULL */
 
     leasehold_service *server;
     struct pod all[PODS_MAX];
@@ -56,7 +57,7 @@ struct pods {
 #define EXPECT(p, condition) pods_expect(p, condition, #condition, __LINE__)
 void pods_expect(const struct pods *p, bool holds, const char *text, int line);
 
-/* Set the first five fields before. */
+/* Set the first six fields before. */
 void pods_open(struct pods *p);
 void pods_close(struct pods *p);
 int pods_random(struct pods *p, int below);

@@ -39,7 +39,8 @@ static char *lock(unsigned version, uint64_t heir)
     json_object_set_new(metadata, "resourceVersion", json_string(number));
     if (heir) {
         assert_int_equal(dialect_lease.put(o, "g", &r, "b"), 0);
-        assert_int_equal(heir_put_address(&dialect_lease, o, "g", B, "10.0.0.2:4041", (const char *const[RECORD_HEIRS_MAX]){ "g" }), 0);
+        assert_int_equal(heir_put_address(&dialect_lease, o, "g", B, "10.0.0.2:4041", (const char *const[RECORD_HEIRS_MAX]){ "g" }, false),
+                         0);
     } else {
         struct record released;
         record_released(&released, &r, r.renew_us, B, 15000, 0);
