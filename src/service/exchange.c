@@ -58,9 +58,8 @@ static bool all_hold(const struct lock *lock)
 /* After the groups got the answer: requests that waited for it can leave now. */
 static void go_on(struct lock *lock, const struct verdict *v)
 {
-    if (v->object)
-        lock_watch_expect(lock);
     if (lock->groups) {
+        lock_watch_expect(lock);
         lock->has_slow_line = lock->has_slow_line && all_hold(lock);
         lock_watch_rest(lock, lock->has_slow_line);
     }

@@ -89,16 +89,28 @@ static const struct election_settings *settings_of(const struct lock *lock)
     return election_settings(&lock->groups->election);
 }
 
-/* How long the watch may be silent before the connection counts as broken. Without a holder only bookmarks come. */
+/* A holder renews within two thirds of its lease. Without one, a holder may appear at any time, whose lease is as long as ours. */
+static int64_t group_silence(const struct election *e)
+{
+    const struct record *r = election_record(e);
+    int64_t own_ns = election_settings(e)->lease_duration_ns / 3 * 2;
+    if (r->kind != RECORD_HELD)
+        return own_ns;
+    if (record_has_valid_mark(r))
+        return record_silence_ns(r);
+
+    /* An edit can leave the long lease in a record whose mark no longer has the short one. */
+    bool may_be_long = election_settings(e)->outlive_ns || r->mark.heir[0];
+    int64_t holders_ns = r->duration_ms > 0 ? record_silence_ns(r) : election_recorded_lease(e) / 3 * 2;
+    return may_be_long ? time_min(holders_ns, own_ns) : holders_ns;
+}
+
+/* How long the watch may be silent before the connection counts as broken. */
 static int64_t silence_of(const struct lock *lock)
 {
     int64_t silence = WATCH_SILENCE_MAX;
-    for (const leasehold_group *g = lock->groups; g; g = g->next_in_lock) {
-        const struct record *r = election_record(&g->election);
-        int64_t its_ns = record_silence_ns(r);
-        if (r->kind == RECORD_HELD && its_ns > 0)
-            silence = time_min(silence, its_ns);
-    }
+    for (const leasehold_group *g = lock->groups; g; g = g->next_in_lock)
+        silence = time_min(silence, group_silence(&g->election));
     return silence > NS_PER_S ? silence : NS_PER_S;
 }
 
@@ -146,9 +158,6 @@ static void on_state(struct watch *watch)
         notify_all(w, ELECTION_WATCH_DOWN);
         return;
     }
-    /* A read may show a new holder at any time, whose lease is as long as ours. */
-    for (const struct lock *lock = w->locks; lock; lock = lock->next_in_watch)
-        watch_expect(watch, settings_of(lock)->lease_duration_ns / 3 * 2);
     notify_all(w, ELECTION_WATCH_UP);
     /* The present state does not show what was deleted since the last watch. This hint makes the elections read their locks. */
     if (watch->version == 0 && w->was_up)

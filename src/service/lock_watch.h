@@ -38,8 +38,7 @@ int lock_watch_open(leasehold_service *s, const struct lock_address *a, struct l
  * up. */
 bool lock_watch_begin(struct lock *lock);
 
-/* Call this when the answer to a request has shown the lock. If the lock has a holder and the watch shows no renewal in time, the watch is
- * opened again. */
+/* Call this after the answer to a request. What it has shown of the lock may shorten the time for which the watch may be silent. */
 void lock_watch_expect(struct lock *lock);
 
 /* Closes the watch while the line of a leader is slow, and opens it again afterwards. The watch shows a leader mostly its own renewals, and

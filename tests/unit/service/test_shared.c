@@ -648,7 +648,10 @@ static void a_dead_camel_is_waited_for_as_its_lease_says(void **state)
             }
     }
     assert_int_equal(warnings, 3); /* once a minute */
-    script_advance(w, 9900);
+    script_advance(w, 6700);       /* the watch may be broken */
+    script_stream_open(w, script_take_watch(w, COLLECTION "?"));
+    script_answer(w, script_take(w, "GET", LOCK), 200, camels(33, "2026-11-23T06:02:00Z"));
+    script_advance(w, 3200);
     script_nothing(w);
     script_advance(w, 200);
     assert_holder(script_take(w, "PUT", LOCK), "x", "a");

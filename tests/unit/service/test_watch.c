@@ -326,26 +326,100 @@ static void silence_is_noticed_before_the_lease_is_over(void **state)
     end();
 }
 
-/* It fell silent while there was no holder, whose renewals would be missed. */
-static void silence_is_noticed_once_a_read_shows_a_holder(void **state)
+/* Returns a Lease in version 5, valid until the next call. */
+static const char *lease_with(const char *annotations, const char *spec)
+{
+    static char text[2048];
+    snprintf(text, sizeof text,
+             "{\"apiVersion\":\"coordination.k8s.io/v1\",\"kind\":\"Lease\",\"metadata\":{\"name\":\"g\",\"namespace\":\"default\","
+             "\"uid\":\"11111111-2222-3333-4444-555555555555\",\"resourceVersion\":\"5\",\"annotations\":{%s}},\"spec\":{%s}}",
+             annotations, spec);
+    return text;
+}
+
+/* Answers all requests as a server does that has this lock, or none, and rejects writes. Returns when the watch was given up, in seconds.
+ */
+static int seconds_until_reopened(const char *lease)
+{
+    int seconds = 0;
+    for (; !watch->cancelled; seconds++) {
+        while (w->taken < w->count) {
+            struct call *c = &w->calls[w->taken++];
+            if (c->request.stream)
+                script_stream_open(w, watch = c);
+            else if (strcmp(c->method, "GET") != 0)
+                script_answer(w, c, 403, script_status(403, "Forbidden", "no"));
+            else
+                script_answer(w, c, lease ? 200 : 404, lease ? lease : script_absent);
+        }
+        script_advance(w, 1000);
+    }
+    return seconds;
+}
+
+static void open_group(bool outlives, int role)
+{
+    w = script_open_with((const char *const[]){ "outlive", outlives ? "1h" : "0s", "outlive-key-file", "/unused/here", NULL });
+    g = script_group(w, "g", role);
+    struct call *get = script_take(w, "GET", "/g");
+    watch = script_take_watch(w, "watch=");
+    script_stream_open(w, watch);
+    script_fail(w, get, TRANSPORT_BROKEN, "reset");
+}
+
+#define HELD_FOR(seconds) "\"holderIdentity\":\"x\",\"renewTime\":\"2026-11-23T03:00:00.000000Z\",\"leaseDurationSeconds\":" #seconds
+#define MARK_OF_B(rest)                                                                                                                    \
+    "\"leasehold.dev/term\":\"{\\\"holder\\\":\\\"b\\\",\\\"nonce\\\":\\\"000000000b0b0000\\\",\\\"transitions\\\":0," rest "}\""
+#define RELEASED "\\\"leaseDurationMs\\\":15000,\\\"released\\\":true"
+#define WITH_HEIRS                                                                                                                         \
+    "\\\"leaseDurationMs\\\":3690000,\\\"released\\\":false,\\\"heirLeaseMs\\\":15000,\\\"heirs\\\":[\\\"000000000ca70000\\\"]"
+
+static void silence_is_noticed_whatever_the_lock_is_like(void **state)
+{
+    static const struct {
+        const char *name, *annotations, *spec;
+        bool outlives;
+        int seconds;
+    } locks[] = {
+        { "missing", NULL, NULL, true, 10 },
+        { "missing, and cannot be created", NULL, NULL, false, 10 },
+        { "empty", "", "", true, 10 },
+        { "released", MARK_OF_B(RELEASED), "\"leaseDurationSeconds\":1", false, 10 },
+        { "blocked", "", "\"strategy\":\"OldestEmulationVersion\"", false, 10 },
+        { "unreadable", "", "\"holderIdentity\":7", false, 10 },
+        { "without a duration", "", "\"holderIdentity\":\"x\"", false, 40 },
+        { "the long lease without its mark", "", HELD_FOR(3690), true, 10 },
+        { "the long lease with another holder", MARK_OF_B(WITH_HEIRS), HELD_FOR(3690), false, 10 },
+        { "another elector that renews seldom", "", HELD_FOR(60), false, 40 },
+    };
+    enum { STANDBY, HELD_BACK, OBSERVER, KINDS };
+    (void)state;
+    for (size_t i = 0; i < KINDS * sizeof locks / sizeof *locks; i++) {
+        size_t lock = i / KINDS, kind = i % KINDS;
+        open_group(locks[lock].outlives, kind == OBSERVER ? LEASEHOLD_OBSERVER : LEASEHOLD_CANDIDATE);
+        if (kind == HELD_BACK)
+            group_step(g, &(struct election_event){ .kind = ELECTION_RESIGN, .hold_off_ns = LEASEHOLD_NEVER });
+
+        int seconds = seconds_until_reopened(locks[lock].spec ? lease_with(locks[lock].annotations, locks[lock].spec) : NULL);
+        if (seconds != locks[lock].seconds)
+            fail_msg("%s, kind %zu: the silence is noticed after %d s", locks[lock].name, kind, seconds);
+        end();
+    }
+}
+
+/* The watch has missed the deletion of a lock with a longer lease. */
+static void silence_is_noticed_sooner_once_a_read_finds_no_lock(void **state)
 {
     (void)state;
-    begin();
-    script_stream(w, watch, event("MODIFIED", script_lease(NULL, 6, 1)));
-    for (int i = 0; i < 30; i++) {
-        script_advance(w, 1000);
-        for (; w->taken < w->count; w->taken++)
-            script_answer(w, &w->calls[w->taken], 403, script_status(403, "Forbidden", "no"));
-    }
-    assert_false(watch->cancelled);
-    while (w->taken == w->count)
-        script_advance(w, 100);
-    script_answer(w, script_take(w, "PUT", "/g"), 409, script_status(409, "Conflict", "changed"));
-    script_answer(w, script_take(w, "GET", "/g"), 200, script_lease("b", 9, 15));
-    script_advance(w, 9900);
-    assert_false(watch->cancelled);
+    open_group(false, LEASEHOLD_OBSERVER);
+    script_stream(w, watch, event("ADDED", script_lease("b", 5, 600)));
     script_advance(w, 200);
-    assert_true(watch->cancelled);
+    script_answer(w, script_take(w, "GET", "/g"), 200, script_lease("b", 5, 600));
+    script_advance(w, 20000);
+
+    group_step(g, &(struct election_event){ .kind = ELECTION_WATCHED_GONE });
+    script_turn(w);
+    assert_int_equal(seconds_until_reopened(NULL), 10);
     end();
 }
 
@@ -517,7 +591,8 @@ int main(void)
         cmocka_unit_test(pauses_grow_while_it_cannot_be_opened),
         cmocka_unit_test(a_forbidden_watch_leaves_polling),
         cmocka_unit_test(silence_is_noticed_before_the_lease_is_over),
-        cmocka_unit_test(silence_is_noticed_once_a_read_shows_a_holder),
+        cmocka_unit_test(silence_is_noticed_whatever_the_lock_is_like),
+        cmocka_unit_test(silence_is_noticed_sooner_once_a_read_finds_no_lock),
         cmocka_unit_test(neighbours_and_garbage_are_not_believed),
         cmocka_unit_test(many_events_in_one_piece_and_one_in_many),
     };
