@@ -149,6 +149,7 @@ void cgroup_create(struct cgroup *cgroup)
     if (cgroup->lock_fd >= 0 && flock(cgroup->lock_fd, LOCK_SH | LOCK_NB) == 0) {
         cgroup->procs_fd = openat(cgroup->lock_fd, "cgroup.procs", O_WRONLY | O_CLOEXEC);
         cgroup->kill_fd = openat(cgroup->lock_fd, "cgroup.kill", O_WRONLY | O_CLOEXEC); /* since Linux 5.14 */
+        cgroup->freeze_fd = openat(cgroup->lock_fd, "cgroup.freeze", O_WRONLY | O_CLOEXEC);
     }
     if (cgroup->procs_fd < 0 || cgroup->kill_fd < 0)
         cgroup_remove(cgroup);
@@ -175,7 +176,7 @@ bool cgroup_kill(const struct cgroup *cgroup)
 
 bool cgroup_freeze(const struct cgroup *cgroup, bool frozen)
 {
-    return write_file(cgroup->lock_fd, "cgroup.freeze", frozen ? "1" : "0");
+    return cgroup->freeze_fd >= 0 && pwrite(cgroup->freeze_fd, frozen ? "1" : "0", 1, 0) == 1;
 }
 
 bool cgroup_is_frozen(const struct cgroup *cgroup)
@@ -206,6 +207,7 @@ void cgroup_remove(struct cgroup *cgroup)
 {
     fd_close(cgroup->procs_fd);
     fd_close(cgroup->kill_fd);
+    fd_close(cgroup->freeze_fd);
     fd_close(cgroup->lock_fd);
     cgroup_unlink(cgroup);
     *cgroup = CGROUP_NONE;

@@ -14,13 +14,14 @@
 #define CGROUP_NONE                                                                                                                        \
     (struct cgroup)                                                                                                                        \
     {                                                                                                                                      \
-        .procs_fd = -1, .kill_fd = -1, .lock_fd = -1                                                                                       \
+        .procs_fd = -1, .kill_fd = -1, .freeze_fd = -1, .lock_fd = -1                                                                      \
     }
 
 struct cgroup {
     char directory[PATH_MAX]; /* "": none */
     int procs_fd;             /* -1: none */
     int kill_fd;              /* -1: none */
+    int freeze_fd;            /* stays open, so that a lack of descriptors cannot keep the work frozen; -1: none */
     int lock_fd;              /* the directory, locked with flock(2) while a process of the run lives, see remove_stale(); -1: none */
 };
 

@@ -50,7 +50,7 @@ static void wait_for(int a, int b, int c, int ms)
 
 static bool is_over(void *until_gone, const struct sweep *s)
 {
-    return s->quiet == 2 || s->proc_fd < 0 || is_gone(*(const int *)until_gone);
+    return s->quiet == 2 || is_gone(*(const int *)until_gone);
 }
 
 /* Kills all descendants of `root`, except this process and the spared ones. Returns when none is left, or when the process of the pidfd
@@ -225,12 +225,12 @@ void elector_main(const struct shared *shared)
     set_signals(shared);
     leave_stdin_and_stdout();
     watchdog = (struct watchdog){ .shared = shared, .proc_fd = tree_open(), .finished_fd = eventfd(0, EFD_CLOEXEC) };
-    if (watchdog.finished_fd >= 0 && start_thread(&watchdog, &thread) == 0) {
+    if (watchdog.proc_fd >= 0 && watchdog.finished_fd >= 0 && start_thread(&watchdog, &thread) == 0) {
         shared->elector(shared->user, link_fd);
         eventfd_write(watchdog.finished_fd, 1);
         pthread_join(thread, NULL); /* the watchdog may still have to end the work, and uses link_fd */
     } else {
-        shared_log(shared, "cannot start a thread: raise the limit of processes (ulimit -u)");
+        shared_log(shared, "cannot start a thread: raise the limits of processes and open files (ulimit -u, ulimit -n)");
         supervisor_send(link_fd, &(struct supervisor_message){ .kind = SUPERVISOR_DONE, .wait_status = SUPERVISOR_EXIT_FAILURE });
     }
     fflush(NULL);

@@ -8,7 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* With this first argument, and 0 for all others, a call changes nothing. */
+/* With this first argument, and 0 for all others, a call changes nothing outside of the child. */
 static struct trial {
     long number, argument;
     bool is_done, has_survived;
@@ -18,6 +18,7 @@ static struct trial {
     [FILTER_MLOCK] = { .number = SYS_mlock },
     [FILTER_PTRACE] = { .number = SYS_ptrace, .argument = PTRACE_SEIZE },
     [FILTER_FCHOWN] = { .number = SYS_fchown, .argument = -1 },
+    [FILTER_SETRESUID] = { .number = FILTER_SYS_SETRESUID, .argument = -1 },
 };
 
 /* The child answers through a pipe, since its exit status is lost if SIGCHLD is ignored. */

@@ -4,8 +4,15 @@
 #define LEASEHOLD_SUPERVISOR_FILTER_H
 
 #include <stdbool.h>
+#include <sys/syscall.h>
 
-enum filter_call { FILTER_SCHED_GETATTR, FILTER_SCHED_SETATTR, FILTER_MLOCK, FILTER_PTRACE, FILTER_FCHOWN, FILTER_CALLS };
+#ifdef SYS_setresuid32 /* where it exists, the older call takes only 16 bits */
+#define FILTER_SYS_SETRESUID SYS_setresuid32
+#else
+#define FILTER_SYS_SETRESUID SYS_setresuid
+#endif
+
+enum filter_call { FILTER_SCHED_GETATTR, FILTER_SCHED_SETATTR, FILTER_MLOCK, FILTER_PTRACE, FILTER_FCHOWN, FILTER_SETRESUID, FILTER_CALLS };
 
 /* Returns true if this process survives the call, which may still fail. Otherwise sets errno to EPERM.
  *

@@ -20,6 +20,7 @@
 #include "base/bug.h"
 #include "supervisor/clock.h"
 #include "supervisor/memory.h"
+#include "supervisor/reach.h"
 
 enum {
     KEEPER_PACKETS_MAX = 16, /* packets read from one socket in one turn of the loop */
@@ -56,6 +57,8 @@ static void on_deadline(struct keeper *k, int64_t kill_at, int64_t stop_at)
     bool shrink_only = k->lost || keeper_states_is_killing(k->state);
 
     if (keeper_states_is_cleaning(k->state)) /* it ends before the lease, whose last kill_at has not come yet */
+        return;
+    if (k->sweep.survivor != 0) /* the kernel's timer must stay disarmed */
         return;
     if (kill_at > 0 && (!shrink_only || kill_at < k->kill_at)) {
         k->kill_at = kill_at;
@@ -154,6 +157,8 @@ static void on_message(struct keeper *k, const struct supervisor_message *m)
         /* Frozen work gets the same times by RESUME, and a program that has not had its turn by another TURN. */
         if (ours && k->state != KEEPER_PAUSED && !atomic_load(&k->shared->board->prepares))
             on_deadline(k, m->kill_at_boot_ns, m->stop_at_boot_ns);
+        if (ours)
+            keeper_check_reach(k);
         break;
     case SUPERVISOR_PAUSE:
         if (ours)
@@ -554,6 +559,8 @@ static void set_up(struct keeper *k)
         fail(k, "the kernel refuses the timer that stops the work in time",
              "raise the limit of pending signals (ulimit -i); the worker does not start without this timer");
     k->has_kill_timer = true;
+    enum reach reach = reach_of(k->proc_fd, getpid());
+    k->may_lose_reach = reach == REACH_BY_SETUID || (reach == REACH_OWN_USER && k->options->allow_new_privs);
     k->cleaner = *k->options;
     k->cleaner.warm = false;
     k->cleaner.argv = k->options->cleanup;

@@ -44,6 +44,7 @@ struct keeper {
     int elector_pidfd;
     timer_t kill_timer;
     bool has_kill_timer;
+    bool may_lose_reach;  /* CMD can change to a user whose processes kill(2) does not reach */
     struct tether tether; /* of the process group of `cmd` */
     struct spawn_environment environment;
     struct supervisor_options cleaner; /* --cleanup: the same options, but with its command as CMD */
@@ -64,6 +65,7 @@ struct keeper {
     enum supervisor_outcome outcome;
     enum supervisor_reason reason; /* from the elector's newest STOP or KILL */
     bool has_reported_kill;        /* LOG_EVENT_KILLED was sent for this term */
+    bool has_reported_refusal;     /* so was the warning that a process of the work cannot be signalled */
     int64_t signalled_at;          /* when CMD got the stop signal; 0: not yet */
     struct supervisor_start start; /* what CMD gets in its environment */
     int64_t latest_exec;           /* CMD is not executed after this time */
@@ -118,6 +120,9 @@ void keeper_report(const struct keeper *k, enum log_event_kind kind, enum superv
 
 /* Sends a signal to CMD, or with --signal-group to its process group. */
 void keeper_signal_cmd(struct keeper *k, int signal);
+
+/* Finds out whether the work can still be signalled, and reports it if not. */
+void keeper_check_reach(struct keeper *k);
 
 /* Sets the end of the grace period to `now` + `duration`, unless an earlier end is already set. */
 void keeper_give_grace(struct keeper *k, int64_t now, int64_t duration);

@@ -67,26 +67,62 @@ static enum supervisor_reason reason_of(const struct keeper *k, enum keeper_even
     }
 }
 
-/* Reports that CMD will be stopped or killed. Call it before the signal is sent, so that this line precedes the one about CMD's end. Work
- * that was never executed is not reported. */
-static void report_end(struct keeper *k, unsigned orders, enum keeper_event event)
+/* Reports that the first sweep has reached all that it found. Work that was never executed is not reported. */
+static void report_kill(struct keeper *k, enum keeper_event event)
 {
-    if ((orders & KEEPER_SIGNAL_CMD) && k->cmd_alive) {
-        keeper_report(k, LOG_EVENT_STOPPING, reason_of(k, event));
-        k->signalled_at = clock_boot_ns();
-    }
-    if ((orders & KEEPER_KILL) && k->cleans) {
+    if (k->sweep.survivor != 0)
+        return;
+    if (k->cleans) {
         control_send(k->control_fd, CONTROL_LOG, 0, "killed the command of --cleanup: it had not ended within %lld ms",
                      (long long)(k->options->cleanup_timeout_ns / 1000000));
-    } else if ((orders & KEEPER_KILL) && k->executed && !k->has_reported_kill) {
+    } else if (k->executed && !k->has_reported_kill) {
         k->has_reported_kill = true;
         keeper_report(k, LOG_EVENT_KILLED, reason_of(k, event));
     }
 }
 
+static bool can_end_container(const struct keeper *k)
+{
+    return k->shared->reaper == 1;
+}
+
+/* Reports once a term that the kernel has refused a signal for the process `pid`. 0: it has not. */
+static void report_refusal(struct keeper *k, pid_t pid)
+{
+    const char *consequence = "leasehold cannot end it, and renews the lease while it lives. In an outage, two workers can run";
+
+    if (pid == 0 || k->has_reported_refusal)
+        return;
+    k->has_reported_refusal = true;
+
+    if (cgroup_count(&k->shared->cgroup) > 0)
+        consequence = "it gets no stop signal, and is killed by its cgroup";
+    else if (can_end_container(k))
+        consequence = "it gets no stop signal, and leasehold exits to kill it with the container";
+    else
+        keeper_send(k, SUPERVISOR_WORK_OUT_OF_REACH, k->term, SUPERVISOR_OUTCOME_NONE);
+    control_send(
+        k->control_fd, CONTROL_LOG, 0,
+        "leasehold may not signal process %d of the worker: %s; give leasehold the capability KILL, or let the worker keep its user",
+        (int)pid, consequence);
+}
+
+void keeper_check_reach(struct keeper *k)
+{
+    if (!k->may_lose_reach || k->has_reported_refusal)
+        return;
+    tree_signal_quick(k->proc_fd, getpid(), NULL, 0);
+    report_refusal(k, tree_take_refusal());
+}
+
 int keeper_arm_kill_timer(const struct keeper *k, int64_t boot_ns)
 {
     return alarm_set(k->shared->kill_timer_fd, boot_ns) == 0 ? kill_timer_arm(k->kill_timer, boot_ns) : -1;
+}
+
+static void disarm_kill_timer(const struct keeper *k)
+{
+    BUG_UNLESS(alarm_set(k->shared->kill_timer_fd, INT64_MAX) == 0 && kill_timer_disarm(k->kill_timer) == 0);
 }
 
 /* Moves the kernel's timer to kill_at, or to `lead` from now if that is later. CMD is dead by now, and the keeper is needed to kill the
@@ -95,7 +131,7 @@ static void postpone_kill_timer(struct keeper *k, int64_t lead)
 {
     int64_t now = clock_boot_ns(), soonest = now + lead;
 
-    if (k->has_kill_timer && k->cmd != 0 && now < k->kill_at + KEEPER_SWEEPS_MAX_NS)
+    if (k->has_kill_timer && k->cmd != 0 && k->sweep.survivor == 0 && now < k->kill_at + KEEPER_SWEEPS_MAX_NS)
         BUG_UNLESS(keeper_arm_kill_timer(k, k->kill_at > soonest ? k->kill_at : soonest) == 0);
 }
 
@@ -104,6 +140,17 @@ static void show_progress(void *keeper)
 {
     struct keeper *k = keeper;
     postpone_kill_timer(k, k->sweep.round <= 1 ? SUPERVISOR_KILL_LEAD_NS : KEEPER_SWEPT_LEAD_NS);
+}
+
+/* A process of the work has survived the sweep. Where the container cannot end it, only the lease keeps a second worker from starting. The
+ * elector renews it as long as the keeper lives, so the kernel's timer must not kill the keeper. */
+static void handle_survivor(struct keeper *k)
+{
+    report_refusal(k, k->sweep.survivor);
+    if (can_end_container(k))
+        _exit(SUPERVISOR_EXIT_FAILURE); /* the reaper finds the same process, and exits */
+    disarm_kill_timer(k);
+    tether_cut(&k->tether); /* root may kill by it without any capability */
 }
 
 void keeper_sweep(struct keeper *k, int64_t now)
@@ -115,7 +162,7 @@ void keeper_sweep(struct keeper *k, int64_t now)
     if (first) {
         atomic_store(&k->shared->board->is_killing, true);
         if (k->cmd_alive)
-            kill(k->cmd, SIGKILL);
+            tree_signal_child(k->proc_fd, k->cmd, SIGKILL);
         postpone_kill_timer(k, SUPERVISOR_KILL_LEAD_NS);
         cgroup_kill(&k->shared->cgroup);
     }
@@ -130,13 +177,19 @@ void keeper_sweep(struct keeper *k, int64_t now)
     /* The first search can miss processes that still work, so the second one must begin soon. */
     postpone_kill_timer(k, first ? rest + SUPERVISOR_KILL_LEAD_NS : KEEPER_SWEPT_LEAD_NS);
     k->sweep_at = rest > pause ? k->rest_until : end + pause;
+    if (k->sweep.survivor != 0)
+        handle_survivor(k);
 }
 
 void keeper_signal_cmd(struct keeper *k, int signal)
 {
     if (!k->cmd_alive || k->cleans)
         return;
-    kill(k->options->group ? -k->cmd : k->cmd, signal);
+    if (!k->options->group)
+        tree_signal_child(k->proc_fd, k->cmd, signal);
+    else if (kill(-k->cmd, signal) != 0 || k->may_lose_reach)
+        tree_signal_skipped(k->proc_fd, getpid(), k->cmd, signal);
+    report_refusal(k, tree_take_refusal());
 }
 
 void keeper_give_grace(struct keeper *k, int64_t now, int64_t duration)
@@ -163,7 +216,7 @@ static void begin_term(struct keeper *k, const struct supervisor_message *m)
     k->outcome = SUPERVISOR_OUTCOME_NONE;
     k->wait_status = 0;
     k->start_error = 0;
-    k->executed = k->lost = k->has_result = k->has_reported_kill = k->cleans = false;
+    k->executed = k->lost = k->has_result = k->has_reported_kill = k->has_reported_refusal = k->cleans = false;
     k->reason = SUPERVISOR_REASON_NONE;
     k->signalled_at = 0;
     k->start = k->shared->board->start = m->start;
@@ -385,7 +438,7 @@ static void end_term(struct keeper *k)
     }
     end_program(k);
     if (k->has_kill_timer)
-        BUG_UNLESS(alarm_set(k->shared->kill_timer_fd, INT64_MAX) == 0 && kill_timer_disarm(k->kill_timer) == 0);
+        disarm_kill_timer(k);
     keeper_send(k, SUPERVISOR_WORK_STOPPED, k->term, outcome);
 }
 
@@ -394,7 +447,10 @@ static void carry_out(struct keeper *k, const struct keeper_cell *cell, enum kee
     int64_t now = clock_boot_ns();
     unsigned orders = cell->orders;
 
-    report_end(k, orders, event);
+    if ((orders & KEEPER_SIGNAL_CMD) && k->cmd_alive) {
+        keeper_report(k, LOG_EVENT_STOPPING, reason_of(k, event));
+        k->signalled_at = clock_boot_ns();
+    }
     if (orders & KEEPER_FORK)
         start_cmd(k, k->incoming);
     if (orders & KEEPER_REFUSE)
@@ -403,10 +459,14 @@ static void carry_out(struct keeper *k, const struct keeper_cell *cell, enum kee
         keeper_signal_cmd(k, k->options->stop_signal);
         keeper_signal_cmd(k, SIGCONT); /* a stopped process handles the stop signal only after SIGCONT */
     }
-    if (orders & KEEPER_SIGNAL_REST)
+    if (orders & KEEPER_SIGNAL_REST) {
         tree_signal(k->proc_fd, getpid(), NULL, k->options->stop_signal);
-    if (orders & KEEPER_KILL)
+        report_refusal(k, tree_take_refusal());
+    }
+    if (orders & KEEPER_KILL) {
         keeper_sweep(k, now);
+        report_kill(k, event);
+    }
     if (orders & KEEPER_CLEAN_UP)
         clean_up(k, now);
     if (orders & KEEPER_FREEZE)

@@ -22,6 +22,7 @@
  *   STOP_ASKED                 closes the election. If there is work, the keeper has already sent the stop signal, and the elector
  *                              renews until WORK_STOPPED. Then it releases the lease and sends DONE
  *   CMD_EXITED                 keeps renewing: descendants of CMD still live, and the keeper stops them
+ *   WORK_OUT_OF_REACH          keeps renewing until WORK_STOPPED, also after the term has ended by an outage
  *   WORK_STOPPED, run_ends     closes the election, releases the lease and sends DONE
  *   WORK_STOPPED, !run_ends    steps down, releases the lease if it still holds it, and campaigns again; new work has a new term
  *
@@ -63,6 +64,8 @@ enum supervisor_message_kind {
     SUPERVISOR_WORK_PAUSED, /* term: no process of the work runs until RESUME. Sent again if RESUME came too late */
     /* For --warm, to the keeper. */
     SUPERVISOR_TURN, /* term, kill_at, stop_at, latest_start, start: CMD runs already; let it begin the leader's work */
+    /* To the elector. */
+    SUPERVISOR_WORK_OUT_OF_REACH, /* term: the kernel refuses signals for a process of the work, and nothing else can kill it */
     SUPERVISOR_MESSAGE_KINDS
 };
 

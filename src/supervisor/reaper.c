@@ -107,9 +107,15 @@ static bool are_all_reaped(void *user, const struct sweep *s)
 {
     struct reaper *r = user;
 
-    if (s->round == REAPER_SWEEP_COMPLAIN)
-        log_line(r, "%d killed processes have not ended: they wait for a device or a file server (state D in ps); leasehold waits for them",
-                 s->living);
+    if (s->survivor != 0 && getpid() == 1) {
+        log_line(r, "leasehold may not kill process %d: exiting, so that the kernel kills it with the container", (int)s->survivor);
+        _exit(SUPERVISOR_EXIT_FAILURE);
+    }
+    if (s->round == REAPER_SWEEP_COMPLAIN && s->survivor != 0)
+        log_line(r, "leasehold may not kill process %d, and no longer renews the lease: kill it, or two workers can run", (int)s->survivor);
+    else if (s->round == REAPER_SWEEP_COMPLAIN)
+        log_line(r, "killed processes have not ended, perhaps because they wait for a device or a file server (state D in ps); leasehold "
+                    "waits for them");
     return reap(r) && (s->spared->count == 0 || s->quiet > 0);
 }
 
@@ -292,6 +298,8 @@ static bool start_both(struct reaper *r)
     setpgid(r->elector, r->elector);
     atomic_store(&shared->board->elector, r->elector);
     r->elector_pidfd = shared_pidfd(r->elector);
+    if (r->elector_pidfd < 0)
+        return false;
     control_send(shared->control_fd[0], CONTROL_ELECTOR, r->elector, NULL);
     return true;
 }
@@ -406,28 +414,38 @@ static bool rest(struct reaper *r, int64_t pause_ns)
 
 /* ---- the run ---- */
 
-/* Logs why keeper and elector have ended. Returns the exit code of `run`, or CONTROL_AGAIN to restart them. */
-static int judge(struct reaper *r, bool had_work)
+/* Logs why keeper and elector have ended, and what follows. */
+static void log_failure(const struct reaper *r, bool had_work, const char *next)
 {
     int status = r->keeper_status;
 
-    if (r->ended && r->end != CONTROL_AGAIN)
-        return r->end;
     if (r->ended)
-        log_line(r, "the process elector has died, and the worker was stopped; restarting elector and keeper");
+        log_line(r, "the process elector has died; %s", next);
     else if (had_work && WIFSIGNALED(status) && atomic_load(&r->shared.board->is_killing))
-        log_line(r, "not all processes of the killed worker had ended in time; restarting elector and keeper");
+        log_line(r, "not all processes of the killed worker had ended in time; %s", next);
     else if (WIFSIGNALED(status))
-        log_line(r, "%sthe process keeper was killed by signal %d%s; restarting elector and keeper", had_work ? "killed the worker: " : "",
-                 WTERMSIG(status),
+        log_line(r, "%sthe process keeper was killed by signal %d%s; %s", had_work ? "killed the worker: " : "", WTERMSIG(status),
                  WTERMSIG(status) == SIGKILL
                      ? " (by hand, by the kernel to free memory, or because it was stopped or got no processor time until the lease ended)"
-                     : "");
+                     : "",
+                 next);
     else
-        log_line(r, "the process keeper exited with status %d; restarting elector and keeper", WEXITSTATUS(status));
+        log_line(r, "the process keeper exited with status %d; %s", WEXITSTATUS(status), next);
+}
+
+/* Returns the exit code of `run` after keeper and elector have ended, or CONTROL_AGAIN to restart them. */
+static int judge(const struct reaper *r, bool had_work)
+{
+    int code = CONTROL_AGAIN;
+
+    if (r->ended && r->end != CONTROL_AGAIN)
+        return r->end;
     if (r->asked)
-        return had_work ? 128 + SIGKILL : SUPERVISOR_EXIT_STANDBY;
-    return had_work && r->shared.options->once ? SUPERVISOR_EXIT_LOST : CONTROL_AGAIN;
+        code = had_work ? 128 + SIGKILL : SUPERVISOR_EXIT_STANDBY;
+    else if (had_work && r->shared.options->once)
+        code = SUPERVISOR_EXIT_LOST;
+    log_failure(r, had_work, code == CONTROL_AGAIN ? "restarting elector and keeper" : "exiting");
+    return code;
 }
 
 /* Runs the command of --cleanup in a keeper without an elector. This is needed where no keeper can do it after its work: after a keeper
@@ -529,6 +547,7 @@ static void try_filter(const struct supervisor_options *options)
 {
     filter_allows(FILTER_SCHED_SETATTR);
     filter_allows(FILTER_MLOCK);
+    filter_allows(FILTER_SETRESUID);
     if (options->pause)
         filter_allows(FILTER_PTRACE);
 }

@@ -12,8 +12,12 @@ int sweep_round(struct sweep *s)
     cgroup_kill(s->cgroup);
     if (tree_signal_quick(s->proc_fd, s->root, s->spared, SIGKILL) < 0 || round > 0) {
         s->living = tree_signal(s->proc_fd, s->root, s->spared, SIGKILL);
-        s->quiet = s->living <= 0 ? s->quiet + 1 : 0;
+        s->quiet = s->living == 0 ? s->quiet + 1 : 0;
     }
+
+    /* The processes in the cgroup die without our signal. */
+    pid_t refusal = tree_take_refusal();
+    s->survivor = refusal != 0 && cgroup_count(s->cgroup) <= 0 ? refusal : 0;
     return round < SWEEP_DOUBLINGS ? 1 << round : SWEEP_PAUSE_MAX_MS;
 }
 

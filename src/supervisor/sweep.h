@@ -13,10 +13,11 @@
 struct sweep {
     const struct cgroup *cgroup;
     const struct tree_spared *spared; /* left alone, with all their descendants; NULL: none */
-    int proc_fd;                      /* -1: only the cgroup can be killed */
+    int proc_fd;                      /* from tree_open() */
     pid_t root;                       /* all its descendants are killed */
     int round;                        /* 0: only a quick search is tried first. Begin with 1 to search all of /proc at once */
     int living;                       /* how many processes the last round has found alive */
+    pid_t survivor;                   /* a process that the last round was not allowed to kill; 0: none */
     int quiet;                        /* rounds in a row that have found none; one can miss a new process whose parent dies meanwhile */
 };
 

@@ -13,6 +13,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "supervisor/reach.h"
+
 enum { TREE_LOCKED = 4096, TREE_STAT_MAX = 1024, TREE_DENTS = 16384, TREE_CHILDREN_TEXT = 8192, TREE_PULSE_FILES = 64 };
 
 enum tree_mark { TREE_UNKNOWN = 0, TREE_INSIDE, TREE_OUTSIDE };
@@ -37,6 +39,9 @@ static struct tree_entry *entries;
 
 /* Why the last scan could not read a process that may live. 0: it has read all. */
 static int scan_error;
+
+/* See tree_take_refusal(). */
+static pid_t refusal;
 
 static void (*call_pulse)(void *user);
 static void *pulse_user;
@@ -85,7 +90,7 @@ int tree_open(void)
 
 int tree_parse_stat(const char *text, struct tree_process *process)
 {
-    enum { STATE = 3, PARENT = 4, THREADS = 20, START = 22 }; /* field numbers of proc_pid_stat(5) */
+    enum { STATE = 3, PARENT = 4, GROUP = 5, THREADS = 20, START = 22 }; /* field numbers of proc_pid_stat(5) */
     /* The name in parentheses can contain anything, even ") S 1". So the fields start after the last parenthesis. */
     const char *at = strrchr(text, ')');
     struct tree_process found = *process;
@@ -101,6 +106,8 @@ int tree_parse_stat(const char *text, struct tree_process *process)
             return -1;
         if (field == PARENT)
             found.parent = (pid_t)value;
+        else if (field == GROUP)
+            found.group = (pid_t)value;
         else if (field == THREADS)
             /* If the first thread has ended, the state is Z even while other threads still run. */
             found.alive = (state != 'Z' && state != 'X') || value > 1;
@@ -143,12 +150,35 @@ static int open_process(int proc_fd, pid_t pid)
     return openat(proc_fd, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 }
 
-static bool send_signal(int dir, pid_t pid, int signal)
+static bool is_zombie(int proc_fd, pid_t pid)
 {
-    if (syscall(SYS_pidfd_send_signal, dir, signal, NULL, 0) == 0)
+    struct tree_process process = { .pid = pid };
+    char name[32];
+
+    snprintf(name, sizeof name, "%d/stat", (int)pid);
+    return read_stat(proc_fd, name, &process) == 0 && !process.alive;
+}
+
+/* `dir` is the directory of the process, or -1 for a child of the caller. */
+static bool send_signal(int proc_fd, int dir, pid_t pid, int signal)
+{
+    if (reach_signal(proc_fd, dir, pid, signal))
         return true;
-    /* A seccomp profile that does not know the call may answer EPERM. */
-    return (errno == ENOSYS || errno == EPERM) && kill(pid, signal) == 0;
+    if (errno != ESRCH && !is_zombie(proc_fd, pid))
+        refusal = pid;
+    return false;
+}
+
+pid_t tree_take_refusal(void)
+{
+    pid_t pid = refusal;
+    refusal = 0;
+    return pid;
+}
+
+void tree_signal_child(int proc_fd, pid_t child, int signal)
+{
+    send_signal(proc_fd, -1, child, signal);
 }
 
 /* Signals the process that the scan found, but not another process that has reused its PID. */
@@ -156,7 +186,7 @@ static void signal_process(int proc_fd, const struct tree_process *found, int si
 {
     struct tree_process present;
     if (found->parent == getpid()) {
-        kill(found->pid, signal);
+        tree_signal_child(proc_fd, found->pid, signal);
         return;
     }
     int dir = open_process(proc_fd, found->pid);
@@ -164,7 +194,7 @@ static void signal_process(int proc_fd, const struct tree_process *found, int si
     if (dir < 0)
         return;
     if (read_stat(dir, "stat", &present) == 0 && present.start == found->start)
-        send_signal(dir, found->pid, signal);
+        send_signal(proc_fd, dir, found->pid, signal);
     close(dir);
 }
 
@@ -228,7 +258,7 @@ int tree_signal_quick(int proc_fd, pid_t root, const struct tree_spared *spared,
         if (tree_is_spared(spared, list[i].pid))
             continue;
         if (list[i].parent == getpid()) {
-            signalled += kill(list[i].pid, signal) == 0;
+            signalled += send_signal(proc_fd, -1, list[i].pid, signal);
             continue;
         }
         int dir = open_process(proc_fd, list[i].pid);
@@ -238,7 +268,7 @@ int tree_signal_quick(int proc_fd, pid_t root, const struct tree_spared *spared,
             present.parent = 0;
         /* Signal only processes that still belong to the tree: the parent is unchanged, or is `root`, which adopts orphans of a parent that
          * was just killed. If such a process has reused the PID, it belongs to the tree as well. */
-        if ((present.parent == list[i].parent || present.parent == root) && send_signal(dir, list[i].pid, signal))
+        if ((present.parent == list[i].parent || present.parent == root) && send_signal(proc_fd, dir, list[i].pid, signal))
             signalled++;
         close(dir);
     }
@@ -381,6 +411,7 @@ int tree_visit(int proc_fd, pid_t root, tree_visitor *visit, void *user)
 
 struct order {
     int proc_fd, signal;
+    pid_t group; /* for signal_if_skipped() */
 };
 
 static void obey(void *user, const struct tree_process *process)
@@ -392,9 +423,22 @@ static void obey(void *user, const struct tree_process *process)
 
 int tree_signal(int proc_fd, pid_t root, const struct tree_spared *spared, int signal)
 {
-    struct order order = { proc_fd, signal };
+    struct order order = { .proc_fd = proc_fd, .signal = signal };
     int living = visit_all(scan(proc_fd, root, signal), root, spared, signal != 0 ? obey : NULL, &order);
     return living >= 0 && scan_error != 0 ? living + 1 : living;
+}
+
+static void signal_if_skipped(void *user, const struct tree_process *process)
+{
+    const struct order *order = user;
+    if (process->group == order->group && kill(process->pid, 0) != 0)
+        obey(user, process);
+}
+
+void tree_signal_skipped(int proc_fd, pid_t root, pid_t group, int signal)
+{
+    struct order order = { .proc_fd = proc_fd, .signal = signal, .group = group };
+    visit_all(scan(proc_fd, root, 0), root, NULL, signal_if_skipped, &order);
 }
 
 /* Whether errno says that a process has ended: ESRCH, if it ended while the kernel followed the path. */

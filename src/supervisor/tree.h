@@ -23,6 +23,7 @@ enum {
 struct tree_process {
     pid_t pid;
     pid_t parent;
+    pid_t group;
     uint64_t start; /* clock ticks since boot; distinguishes processes that had the same PID */
     bool alive;     /* false for a zombie of which no thread runs */
 };
@@ -54,6 +55,16 @@ int tree_signal(int proc_fd, pid_t root, const struct tree_spared *spared, int s
  *
  * Returns the number of processes signalled, or -1 if the kernel has no such lists (CONFIG_PROC_CHILDREN). */
 int tree_signal_quick(int proc_fd, pid_t root, const struct tree_spared *spared, int signal);
+
+/* Sends `signal` to a child of the caller that it has not reaped. */
+void tree_signal_child(int proc_fd, pid_t child, int signal);
+
+/* Completes a kill(2) of a process group, which skips members of other users without an error: sends `signal` to those members among the
+ * descendants of `root`. */
+void tree_signal_skipped(int proc_fd, pid_t root, pid_t group, int signal);
+
+/* Returns a living process for which the kernel has refused a signal of the functions above since the last call, or 0. */
+pid_t tree_take_refusal(void);
 
 typedef void tree_visitor(void *user, const struct tree_process *process);
 

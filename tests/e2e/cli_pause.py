@@ -7,6 +7,7 @@ import json
 import os
 import pty
 import re
+import resource
 import signal
 import subprocess
 import time
@@ -55,6 +56,16 @@ class Pause(Workers):
     def last_stamp(self, identity: str) -> int:
         """The stamps of several processes need not be in order."""
         return int(max(self.stamps(identity))[0])
+
+    def test_the_worker_continues_although_the_keeper_can_open_no_file(self) -> None:
+        process = self.pause("a")
+        frozen_at = self.last_stamp("a")
+        keeper = next(pid for pid in tree_of(process.pid) if name_of(pid) == "keeper")
+        limits = resource.prlimit(keeper, resource.RLIMIT_NOFILE)
+        resource.prlimit(keeper, resource.RLIMIT_NOFILE, (6, limits[1]))  # the least for its poll(2)
+        self.recover()
+        self.works("a", frozen_at)
+        resource.prlimit(keeper, resource.RLIMIT_NOFILE, limits)
 
     def test_the_same_process_continues_after_an_outage(self) -> None:
         process = self.pause("a")

@@ -55,6 +55,7 @@ struct elector {
     struct vitals vitals;
     struct vitals_runner *vitals_runner; /* NULL: the worker has no probes */
     bool has_exited;                     /* CMD has ended by itself, but processes that it left behind keep the term going */
+    bool is_out_of_reach;                /* the keeper may be unable to end the work of this term */
     bool withholds_label;
     struct rollout rollout; /* for --revision; the service uses it */
 };
@@ -153,7 +154,7 @@ static leasehold_group *group_of_lease(const struct elector *x, size_t lease)
 static void work_stopped(struct elector *x)
 {
     struct lease_set ended = lease_set_end(&x->lease_set);
-    x->hangs = false;
+    x->hangs = x->is_out_of_reach = false;
     check_worker_ended(x->check);
     vitals_end(&x->vitals);
 
@@ -262,6 +263,22 @@ static void stop(struct elector *x, int reason)
     }
 }
 
+/* The elections renew the leases of paused work as soon as the server answers, unless another candidate has led. */
+static void pause_leases(struct elector *x)
+{
+    lease_set_freeze(&x->lease_set);
+    for (size_t i = 0; i < x->lease_set.count; i++)
+        leasehold_group_work_paused(group_of_lease(x, i), x->lease_set.leases[i].term);
+}
+
+/* Work that cannot be killed goes on after its term. Each renewal is then safer than none, since it keeps a second worker from starting. */
+static void keep_leases_of_survivor(struct elector *x)
+{
+    bool has_expired = x->lease_set.state == LEASE_SET_WORKING && x->lease_set.urgency == LEASE_SET_AFTER_LOSS;
+    if (x->is_out_of_reach && has_expired)
+        pause_leases(x);
+}
+
 /* The election and the keeper do not know of a time in which the machine stood still. Another candidate may already lead. */
 static void follow_standstill(struct elector *x)
 {
@@ -356,6 +373,7 @@ static void on_term(struct elector *x, const leasehold_event *e, enum lease_set_
         break;
     case LEASE_SET_STOP:
         stop(x, reason);
+        keep_leases_of_survivor(x);
         break;
     case LEASE_SET_RESUME:
         resume(x);
@@ -466,10 +484,12 @@ static void on_message(struct elector *x, const struct supervisor_message *m)
     case SUPERVISOR_WORK_PAUSED:
         if (!works(x) || m->term != x->start.term)
             break;
-        lease_set_freeze(&x->lease_set);
         vitals_pause(&x->vitals, now_ns());
-        for (size_t i = 0; i < x->lease_set.count; i++)
-            leasehold_group_work_paused(group_of_lease(x, i), x->lease_set.leases[i].term);
+        pause_leases(x);
+        break;
+    case SUPERVISOR_WORK_OUT_OF_REACH:
+        x->is_out_of_reach = m->term == x->start.term;
+        keep_leases_of_survivor(x);
         break;
     case SUPERVISOR_CMD_EXITED: /* the leader renews the lease until the whole process tree has ended */
         x->has_exited = true;
