@@ -47,7 +47,7 @@ class Doctor(World):
     def test_a_good_world(self):
         before = self.request("GET", "/apis/coordination.k8s.io/v1/leases")
         findings = self.examine("g", "--selector", "app=x", "--label-pod", "role=leader", "--kubernetes-events")
-        machine = ("memory", "priority", "freezer")  # what this machine allows is its own affair
+        machine = ("memory", "priority", "freezer", "signals")  # what this machine allows is its own affair
         self.assertEqual([f for what, of in findings.items() for f in of if f[0] != "ok" and what not in machine], [])
         self.one(findings, "rights", "ok", "get leases/g, watch leases/g, update leases/g, create leases, get pods, list pods, watch pods, "
                                            "patch pods, create events")

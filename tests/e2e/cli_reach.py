@@ -92,6 +92,18 @@ class Reach(Workers):
         signal_all([pid for pid in tree_of(process.pid) if name_of(pid) == "keeper"], signal.SIGKILL)
         self.await_death()
 
+    def test_doctor_warns_of_the_missing_capability(self) -> None:
+        def report(process: subprocess.Popen[bytes]) -> str:
+            return self.leasehold("doctor", "--pid", process.pid).stdout
+
+        self.assertRegex(report(self.start()), "warn +signals: `run` lacks the capability KILL: .*add KILL")
+        for identity, dropped, flags, warns in (("b", "-all", ("--allow-new-privs",), True), ("c", "-all", (), False), ("d", "-setuid", (), False)):
+            process = self.spawn("setpriv", f"--bounding-set={dropped}", LEASEHOLD, "run", identity, *flags, "--", STAMPER, self.folder / f"{identity}.stamps")
+            self.works(identity)
+            text = report(process)
+            self.assertIn("timer:", text)
+            self.assertEqual("signals:" in text, warns, text)
+
     # ---- without it ----
 
     def test_the_container_ends_before_the_next_worker_starts(self) -> None:

@@ -17,6 +17,7 @@
 #include "election/settings.h"
 #include "core/transport.h"
 #include "settings/locks.h"
+#include "supervisor/reach.h"
 #include "wire/status.h"
 
 enum {
@@ -222,6 +223,8 @@ struct doctor_machine {
     bool proc;             /* this process is visible in /proc */
     bool low_priority;     /* the supervisor cannot raise its priority */
     bool old_freezer;      /* containers are paused by the freezer of cgroup v1 */
+    enum reach reach;      /* which processes `run` may signal */
+    bool allows_new_privs; /* `run` has --allow-new-privs */
 };
 
 void doctor_judge_machine(const struct doctor_machine *m, struct doctor_report *r);

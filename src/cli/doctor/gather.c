@@ -1,6 +1,7 @@
 /* Collects the facts for `leasehold doctor` from the server, the kernel and the environment. It changes nothing: the server stores neither
  * the reviews that are posted, nor a write with dryRun=All. */
 #include <errno.h>
+#include <fcntl.h>
 #include <jansson.h>
 #include <limits.h>
 #include <signal.h>
@@ -14,7 +15,9 @@
 
 #include "base/time.h"
 #include "cli/common/api.h"
+#include "base/fd.h"
 #include "cli/doctor/doctor.h"
+#include "cli/run/config.h"
 #include "cli/common/flags_rules.h"
 #include "cli/common/list.h"
 #include "io/peer.h"
@@ -610,7 +613,20 @@ static int try_timer(void)
     return 0;
 }
 
-static void examine_machine(bool lacks_timer, struct doctor_report *r)
+/* Without a running candidate, `run` would have our own capabilities. Other commands start no worker. */
+static void examine_reach(const struct doctor_run *run, struct doctor_machine *m)
+{
+    bool is_run = run->pid && strcmp(run->command, "run") == 0;
+    if (run->pid && !is_run)
+        return;
+
+    int proc_fd = open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    m->reach = reach_of(proc_fd, is_run ? run->pid : getpid());
+    m->allows_new_privs = is_run && run->arguments.values[FLAG_ALLOW_NEW_PRIVS];
+    fd_close(proc_fd);
+}
+
+static void examine_machine(const struct doctor_run *run, bool lacks_timer, struct doctor_report *r)
 {
     struct doctor_machine m = { .first = getpid() == 1, .lacks_timer = lacks_timer, .timer_error = lacks_timer ? 0 : try_timer() };
     struct rlimit limit = { 0, 0 };
@@ -625,6 +641,7 @@ static void examine_machine(bool lacks_timer, struct doctor_report *r)
     m.low_priority = !priority_raise(false);
     priority_set(&before);
     m.old_freezer = has_old_freezer();
+    examine_reach(run, &m);
     doctor_judge_machine(&m, r);
 }
 
@@ -655,6 +672,6 @@ void doctor_examine(const struct arguments *a, const struct doctor_run *run, int
         }
     }
     doctor_judge_meaning(&x.settings, &x.latency, &x.watch, r);
-    examine_machine(missing & PLATFORM_TIMER, r);
+    examine_machine(run, missing & PLATFORM_TIMER, r);
     x.api = api_close(x.api);
 }

@@ -426,6 +426,20 @@ void doctor_judge_meaning(const struct doctor_settings *s, const struct doctor_l
 
 /* ---- this machine ---- */
 
+static void judge_reach(const struct doctor_machine *m, struct doctor_report *r)
+{
+    if (m->reach == REACH_BY_SETUID) {
+        doctor_find(r, DOCTOR_WARN, "signals",
+                    "`run` lacks the capability KILL: it can end a worker of another user only by SETUID, and cannot kill a probe or check "
+                    "of another user");
+        doctor_advise(r, "add KILL to securityContext.capabilities.add, or run `leasehold inject` again");
+    } else if (m->reach == REACH_OWN_USER && m->allows_new_privs) {
+        doctor_find(r, DOCTOR_WARN, "signals",
+                    "`run` lacks the capability KILL, and has --allow-new-privs: it cannot signal a worker that changes its user");
+        doctor_advise(r, "give it the capability KILL, or remove --allow-new-privs");
+    }
+}
+
 void doctor_judge_machine(const struct doctor_machine *m, struct doctor_report *r)
 {
     char text[128];
@@ -456,6 +470,7 @@ void doctor_judge_machine(const struct doctor_machine *m, struct doctor_report *
     } else {
         doctor_find(r, DOCTOR_OK, "priority", "`run` gets processor time before a busy worker");
     }
+    judge_reach(m, r);
     if (m->old_freezer) {
         doctor_find(r, DOCTOR_WARN, "freezer",
                     "this machine pauses containers by cgroup v1: a worker that was paused for longer than its lease runs for a moment "
