@@ -440,6 +440,20 @@ static enum balance_action wish(struct round *r, const struct balance_group *g)
     return BALANCE_HOLD;
 }
 
+/* A group can be TRYING although no plan has allowed it: an operator may have restored a record of ours. */
+static void limit_tries(struct round *r, uint32_t limit)
+{
+    uint32_t taken = 0;
+    for (size_t i = 0; i < r->group_count; i++)
+        taken += r->groups[i].mine == BALANCE_LEADING || r->groups[i].mine == BALANCE_STOPPING;
+
+    for (size_t i = 0; i < r->group_count; i++) {
+        struct balance_group *g = &r->groups[i];
+        if (g->mine == BALANCE_TRYING && g->action == BALANCE_STAND && ++taken > limit)
+            g->action = BALANCE_HOLD;
+    }
+}
+
 /* Keeps the number of groups within the limit. Groups that are ours, or that it is our turn to acquire, come first. Groups that are open to
  * every member, because they were free for long, come last. */
 static void keep_limit(struct round *r)
@@ -447,6 +461,8 @@ static void keep_limit(struct round *r)
     uint32_t limit = r->b->settings.at_most, busy = 0;
     if (limit == 0)
         return;
+
+    limit_tries(r, limit);
     for (size_t i = 0; i < r->group_count; i++)
         busy += r->groups[i].mine != BALANCE_IDLE;
     for (int by_turn = 1; by_turn >= 0; by_turn--) {

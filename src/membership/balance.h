@@ -97,7 +97,8 @@ void balance_init(struct balance *b, const struct balance_settings *settings);
  * members at all. There may be at most BALANCE_GROUPS_MAX groups, in the same order in each call.
  *
  * With at_most, the number of groups that are TRYING, LEADING or STOPPING or have the action STAND is never above
- * at_most. To stay within this limit, carry out every HOLD first. */
+ * at_most, unless a restored record has made a group TRYING: such a group holds back. To stay within this limit, carry out
+ * every HOLD first. */
 void balance_step(struct balance *b, int64_t now_ns, const char *me, struct balance_member *members, size_t member_count,
                   struct balance_group *groups, size_t group_count);
 

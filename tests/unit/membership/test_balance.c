@@ -469,6 +469,29 @@ static void a_try_is_not_given_to_another_member(void **state)
     assert_int_equal(groups[!own].action, BALANCE_HOLD);
 }
 
+/* An operator has restored a record of ours, so we seem to try for that group without ever having planned it. */
+static void a_restored_record_gives_no_second_group(void **state)
+{
+    (void)state;
+    for (enum balance_mine other = BALANCE_TRYING; other <= BALANCE_STOPPING; other++) {
+        for (int restored = 0; restored < 2; restored++) {
+            struct balance balance;
+            struct balance_member me = { .name = "pod", .life = 1 };
+            struct balance_group groups[2] = { { .name = "g-0", .holder = "pod", .known = true, .in_touch = true, .valid = true },
+                                               { .name = "g-1", .holder = "pod", .known = true, .in_touch = true, .valid = true } };
+            groups[restored].mine = BALANCE_TRYING;
+            groups[!restored].mine = other;
+            balance_init(&balance, &(struct balance_settings){ .retry_period_ns = RETRY, .at_most = 1 });
+            balance_step(&balance, S, "pod", &me, 1, groups, 2);
+
+            if (other == BALANCE_TRYING)
+                assert_int_equal((groups[0].action == BALANCE_STAND) + (groups[1].action == BALANCE_STAND), 1);
+            else
+                assert_int_equal(groups[restored].action, BALANCE_HOLD);
+        }
+    }
+}
+
 static void random_comings_and_goings_settle(void **state)
 {
     (void)state;
@@ -524,6 +547,7 @@ int main(void)
         cmocka_unit_test(a_lock_that_cannot_be_had_does_not_keep_from_the_others),
         cmocka_unit_test(a_lock_known_later_does_not_end_a_try),
         cmocka_unit_test(a_try_is_not_given_to_another_member),
+        cmocka_unit_test(a_restored_record_gives_no_second_group),
         cmocka_unit_test(random_comings_and_goings_settle),
         cmocka_unit_test(identities_belong_to_pods),
     };
