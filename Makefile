@@ -79,8 +79,8 @@ check-deep: STATES := 225000
 check check-deep: deps-check build-sim
 	@scripts/check.sh $(STATES)
 
-# Programs, scripts and records of commits f2666d0, b0145bc and 11f9713e still work, and all versions share one lock: make compat, with ONLY=handover for
-# a part, and WITH=b0145bc for one of the commits.
+# Programs, scripts and records of commits f2666d0, b0145bc, 11f9713e and fc2f3411 still work, and all versions share one lock: make compat, with
+# ONLY=handover for a part, and WITH=b0145bc for one of the commits.
 compat: deps-compat build
 	@tests/python tests/compat/all.py $(BUILD) build/compat $(if $(ONLY),--only $(ONLY)) $(if $(WITH),--with $(WITH))
 

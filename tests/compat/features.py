@@ -1,4 +1,5 @@
-"""What scripts see of slots, warm standbys, checks, pauses and releases: surface.py records and compares it.
+"""What scripts see of slots, warm standbys, checks, pauses, releases, revisions, probes, jobs, heirs and `inject`: surface.py records and
+compares it.
 
 Not here: comparing, and what every candidate offers (surface.py).
 """
@@ -8,10 +9,14 @@ import concurrent.futures
 import json
 import pathlib
 import re
+from collections.abc import Container
 from typing import Any
 
+from injected import application, inject, pod_of
+from routes import get, metrics
 from shapes import Tree, merge, shape
 from support.process import kill_at_one_blow, wait_for, whole_lines
+from support.server import free_port, free_ports
 from world import World
 
 SHORT = ("--lease-duration", "4s", "--renew-deadline", "2s", "--renew-interval", "500ms", "--retry-period", "500ms")
@@ -128,7 +133,73 @@ def release(w: World, binary: pathlib.Path) -> Tree:
     return {"exit codes": {"the candidate lives": alive.returncode, "it was killed": dead.returncode, "again": again.returncode}, "stdout": dead.stdout}
 
 
-def observe(w: World, binary: pathlib.Path) -> dict[str, Tree]:
+def status_of(w: World, binary: pathlib.Path, group: str) -> Any:
+    return json.loads(w.run(binary, "status", group, "-o", "json").stdout)
+
+
+def revision(w: World, binary: pathlib.Path) -> Tree:
+    """One revision is proven, and the trial of the next one fails."""
+    good, bad = free_ports(2)
+    Run(w, binary, "revision", "revision-a", "--revision=good", "--healthy-after=200ms", f"--http=127.0.0.1:{good}", *LONG, "--", "sleep", "1000")
+    wait_for(lambda: get(f"http://127.0.0.1:{good}/readyz")[0] == 200, "the proof")
+    words = ("--revision=bad", f"--http=127.0.0.1:{bad}", *LONG, "--", "false")
+    code = Run(w, binary, "revision", "revision-b", *words).process.wait(60)
+    wait_for(lambda: status_of(w, binary, "revision").get("revision") == "good", "the proven revision to lead again")
+
+    Run(w, binary, "revision", "revision-c", *words).sees("standing_by")
+    status = status_of(w, binary, "revision")
+    return {"exit code after a failed trial": code, "/readyz without a proof": wait_for(lambda: get(f"http://127.0.0.1:{bad}/readyz")[0], "an answer"),
+            "status": dict(shape(status)), "state of the trial": status["trials"][0]["state"]}
+
+
+def probes(w: World, binary: pathlib.Path) -> Tree:
+    result: dict[str, Tree] = {}
+    probe = json.dumps({"exec": {"command": ["false"]}, "periodSeconds": 1, "failureThreshold": 1})
+    for name in ("startup-probe", "liveness-probe"):
+        run = Run(w, binary, name, name, f"--{name}={probe}", *LONG, "--", "sleep", "1000")
+        code = run.process.wait(60)
+        result[name] = {"exit code": code, "reasons": {line["reason"]: "" for line in run.lines(run.log) if line["event"] == "worker_stopping"}}
+    return result
+
+
+def job(w: World, binary: pathlib.Path) -> Tree:
+    def start(*words: str) -> int:
+        return w.run(binary, "run", "job", "--once-every=1h", *words).returncode
+    codes: dict[str, Tree] = {"first": start("--", "true"), "skipped": start("--", "false"), "--skipped-status=9": start("--skipped-status=9", "--", "true"),
+                              "--force, CMD ends with 7": start("--force", "--", "sh", "-c", "exit 7")}
+    status = status_of(w, binary, "job")
+    return {"exit codes": codes, "status": dict(shape(status)), "last_run_result": status["last_run_result"]}
+
+
+def outlive(w: World, binary: pathlib.Path) -> Tree:
+    """A leader with an heir."""
+    key, port = w.folder / "outlive.key", free_port()
+    key.write_text("0123456789abcdef")
+    w.run(binary, "run", "outlive", "--", "true")  # creates the Lease
+    words = ("--outlive=1h", f"--outlive-key-file={key}", "--outlive-address=127.0.0.1:0", "--lease-duration=10m", "--renew-deadline=15s")
+    Run(w, binary, "outlive", "outlive-a", *words, f"--http=127.0.0.1:{port}", "--", "sleep", "1000").sees("worker_started")
+    Run(w, binary, "outlive", "outlive-b", *words, "--", "sleep", "1000")
+    wait_for(lambda: status_of(w, binary, "outlive").get("heirs"), "an heir", every_s=0.5)
+    return {"status": dict(shape(status_of(w, binary, "outlive"))), "metrics": metrics(get(f"http://127.0.0.1:{port}/metrics")[2])}
+
+
+def injection(w: World, binary: pathlib.Path) -> Tree:
+    """The names to which other manifests and commands of a user can refer."""
+    objects = inject(w, binary, application(w, "Deployment", "app"), "--outlive=1h")[1]
+    pod = pod_of(objects["Deployment/app"])
+    containers: dict[str, Tree] = {
+        one["name"]: {"variables": {variable["name"]: "" for variable in one.get("env", [])},
+                      "mounts": {mount["name"]: mount["mountPath"] for mount in one["volumeMounts"]},
+                      "ports": {port["name"]: port["containerPort"] for port in one.get("ports", []) if port["name"] != "http"}}
+        for one in pod["initContainers"] + pod["containers"]}
+    return {"objects": dict.fromkeys(objects, ""), "containers": containers, "selector of the Service": objects["Service/app"]["spec"]["selector"],
+            "Secrets": {volume["secret"]["secretName"]: "" for volume in pod["volumes"] if "secret" in volume},
+            "exit codes": {"no workload": w.run(binary, "inject", "--image=i").returncode, "no image": w.run(binary, "inject").returncode}}
+
+
+def observe(w: World, binary: pathlib.Path, recorded: Container[str] | None) -> dict[str, Tree]:
+    """Plays the parts that an old version has recorded, or all."""
+    parts = [part for part in (slots, warm, check, pause, release, revision, probes, job, outlive, injection) if recorded is None or part.__name__ in recorded]
     with concurrent.futures.ThreadPoolExecutor(5) as pool:
-        parts = {part.__name__: pool.submit(part, w, binary) for part in (slots, warm, check, pause, release)}
-        return {name: future.result() for name, future in parts.items()}
+        running = {part.__name__: pool.submit(part, w, binary) for part in parts}
+        return {name: future.result() for name, future in running.items()}

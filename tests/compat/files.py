@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Settings files from which the old version reads another lock than today's: an upgrade, its rollback, and the move to the lock that the file names.
+An old version that reads them as today's does must use the same lock.
 
 Usage: files.py BUILD OLD    BUILD has today's version, OLD is build_old.sh's folder
 """
@@ -81,10 +82,22 @@ def play(old: Version, new: Version, text: str) -> bool:
     return True
 
 
+def play_named(old: Version, new: Version, text: str) -> bool:
+    """Both versions read the file in the same way, so a new group uses the lock that it names."""
+    with world(new) as w:
+        group = Group(w, new, text)
+        for version in (old, new, old):
+            group.roll_out(version)
+            assert group.lock(old, "g") == group.lock(new, "g") == FILES[text], text
+        assert overlap([(first, last) for _, first, last, _ in group.stamps.read()]) == 0.0, text
+    return True
+
+
 def main() -> int:
     old, new = versions(*sys.argv[1:3])
+    scene = play if old.name in ("f2666d0", "b0145bc", "11f9713e") else play_named
     with concurrent.futures.ThreadPoolExecutor(len(FILES)) as pool:
-        played = sum(pool.map(lambda text: play(old, new, text), FILES))
+        played = sum(pool.map(lambda text: scene(old, new, text), FILES))
     print(f"files: {played} of {len(FILES)} keep their lock; the old version rejects the others")
     return int(old.name == "11f9713e" and played < len(FILES))
 

@@ -246,7 +246,8 @@ def path_of(lock: str) -> str:
 CASES: tuple[Callable[[Case], None], ...] = (frozen_beside_its_worker, frozen_with_its_worker, stopped, resigned, transferred, replaced, with_a_slot)
 # What f2666d0 did not have.
 LATER: tuple[Callable[[Case], None], ...] = (warm, checked, paused, released, slots)
-CASES_OF = {"f2666d0": CASES, "b0145bc": CASES + LATER, "11f9713e": (outlived, withdrawn, *CASES, *LATER)}
+ALL = (outlived, withdrawn, *CASES, *LATER)
+CASES_OF = {"f2666d0": CASES, "b0145bc": CASES + LATER, "11f9713e": ALL, "fc2f3411": ALL}
 
 
 def play(name: str, scene: Callable[[Case], None], stamper: pathlib.Path, lock: str, first: Version, second: Version) -> str | None:

@@ -51,6 +51,10 @@ class Job:
         self.w.request("PUT", path, lease)
 
 
+def records_results(old: Version) -> bool:
+    return "last_run_result" in old.record.read_text()
+
+
 def results(w: World, old: Version, new: Version) -> None:
     for result, script in (("succeeded", "true"), ("failed", "false"), ("interrupted", "kill $$")):
         job = Job(w, result)
@@ -63,12 +67,23 @@ def results(w: World, old: Version, new: Version) -> None:
         job.skips(new)
 
 
+def shared_results(w: World, old: Version, new: Version) -> None:
+    """Each version reads the results of the other, and repeats only a run that was interrupted."""
+    for first, second in ((old, new), (new, old)):
+        for result, script in (("succeeded", "true"), ("failed", "false"), ("interrupted", "kill $$")):
+            job = Job(w, f"{result}-{first.name}")
+            job.does(first, script)
+            job.shows(second, result)
+            done = w.run(*job.words(second, "true"))
+            assert (done.returncode, job.runs()) == (0, 2 if result == "interrupted" else 1), f"{job.group}: {done}"
+
+
 def forced(w: World, old: Version, new: Version) -> None:
     job = Job(w, "forced")
     for _ in range(2):
         job.does(new, "true", "--force")
         job.does(old, "true")
-        job.shows(new, "unknown")
+        job.shows(new, "succeeded" if records_results(old) else "unknown")
         job.does(new, "true", "--force")
         job.skips(old)
         job.skips(new)
@@ -100,7 +115,7 @@ def main() -> None:
         print("jobs: this version has no --once-every")
         return
     with world(new) as w:
-        for part in (results, forced, crash):
+        for part in (shared_results if records_results(old) else results, forced, crash):
             part(w, old, new)
     print("jobs: good")
 

@@ -15,11 +15,10 @@ import signal
 import subprocess
 import sys
 import time
-import urllib.error
-import urllib.request
 from typing import Any
 
 import features
+from routes import GET, get, metrics
 from shapes import Tree, lost, merge, shape
 from support.process import wait_for
 from support.server import free_ports
@@ -32,7 +31,6 @@ SAMPLES = {"DURATION": "17s", "FACTOR": "1.3", "PERCENT": "2%", "KEY=VALUE,...":
            "FILE|fd:N": "events", "SIGNAL": "TERM", "KIND": "configmap", "all|ready": "ready", "FORMAT": "json", "URL": "https://127.0.0.1:1",
            "CONDITION": "leader", "N": "7", "MIB": "7", "N|PLACE=N,...": "7", "stop|pause": "pause"}
 ODD_ONE = "--no-such-option"
-GET = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 # ---- the command line ----
@@ -45,7 +43,7 @@ def commands_of(binary: pathlib.Path) -> dict[str, Tree]:
     for command in re.findall(r"^  ([\w-]+) ", text("help"), re.M):
         options: dict[str, Tree] = {}
         if command not in ("version", "help", "completion"):
-            for short, long, value in re.findall(r"^ +(?:(-\w), )?(--[a-z][a-z-]+)(?:\[=\S+\]| (\S+))?\s", text(command, "--help"), re.M):
+            for short, long, value in re.findall(r"^ {2,6}(?:(-\w), )?(--[a-z][a-z-]+)(?:\[=\S+\]| (\S+))?\s", text(command, "--help"), re.M):
                 takes = bool(value) and (value.isupper() or value in SAMPLES or bool(re.search("[|:,=]", value)))
                 sample = SAMPLES.get(value, "leader" if long == "--for" else "x") if takes else ""
                 options |= {name: sample for name in (short, long) if name and name not in ("-h", "--help")}
@@ -74,26 +72,6 @@ def commands_taken(binary: pathlib.Path, recorded: dict[str, Any]) -> dict[str, 
 
 
 # ---- what it does beside a server ----
-
-
-def get(url: str) -> tuple[int, str, str]:
-    """Status, type and text; (0, "", "") where nobody listens."""
-    try:
-        with GET.open(url, timeout=20) as answer:
-            return answer.status, answer.headers.get_content_type(), answer.read().decode()
-    except urllib.error.HTTPError as error:
-        return error.code, error.headers.get_content_type(), error.read().decode()
-    except OSError:
-        return 0, "", ""
-
-
-def metrics(text: str) -> dict[str, Tree]:
-    result: dict[str, Tree] = {}
-    kind: dict[str, str] = dict(re.findall(r"^# TYPE (\S+) (\S+)$", text, re.M))
-    for name, labels in re.findall(r"^([a-z_]+)(?:\{(.*)\})? ", text, re.M):
-        family = name if name in kind else re.sub("_(bucket|sum|count)$", "", name)
-        result[name] = {"type": kind[family], "labels": {label: [] for label in re.findall(r'(\w+)="', labels or "")}}
-    return result
 
 
 def events_of(path: pathlib.Path) -> list[Any]:
@@ -242,7 +220,7 @@ def observe(binary: pathlib.Path, recorded: Any) -> dict[str, Tree]:
         }
         reasons = {item["reason"]: "" for item in w.request("GET", "/api/v1/namespaces/default/events")["items"]}
         if recorded is None or "features" in recorded:
-            result["features"] = features.observe(w, binary)
+            result["features"] = features.observe(w, binary, recorded and recorded["features"])
         return {**result, "reasons of Events": dict(sorted(reasons.items()))}
 
 

@@ -1,0 +1,131 @@
+#!/usr/bin/env python3
+"""The manifests of each version's `inject` work with the other version's binary, since a user can change the tool and the image separately.
+The containers of a Pod run as processes here, with the command lines, variables and permissions that the manifests give them.
+
+Usage: manifests.py BUILD OLD
+"""
+from __future__ import annotations
+
+import concurrent.futures
+import json
+import re
+import subprocess
+import sys
+import time
+from typing import Any
+
+from injected import application, inject, pod_of
+from routes import get
+from support.overlap import Stamps, overlap
+from support.process import alone, kill_at_one_blow, wait_for
+from support.server import free_port
+from world import Version, World, versions, world
+
+# No lease expires here, so only the sidecar can end the term of a killed leader.
+ALWAYS = ("--replicas=3", "--lease-duration=10m", "--renew-interval=1s", "--healthy-after=200ms")
+CASES = (("Deployment",), ("Deployment", "--outlive=1h"), ("Deployment", "--lock=configmap", "--kubernetes-events"), ("StatefulSet", "--slots=1"))
+RESOURCES = ("leases", "configmaps", "pods", "events")
+VERBS = ("get", "list", "watch", "create", "update", "patch")
+
+
+class Pod:
+    """Does the work of the kubelet. Each volume is a folder, and each port is a free one on loopback."""
+
+    def __init__(self, w: World, spec: Any, name: str, image: Version) -> None:
+        self.w, self.name, self.port, self.folder = w, name, free_port(), w.folder / name
+        for volume in spec["volumes"]:
+            (self.folder / volume["name"]).mkdir(parents=True)
+            if "secret" in volume:
+                (self.folder / volume["name"] / "key").write_text("0123456789abcdef")
+        self.stamps = Stamps(w.folder / f"{name}.stamps")
+        w.put_pod(name)
+
+        installer, sidecar = spec["initContainers"]
+        assert self.start({**installer, "command": [str(image.leasehold)]}).wait(60) == 0, "the installer has failed"
+        self.sidecar = self.start(sidecar)
+        self.container, = spec["containers"]
+        self.run = self.start(self.container, *alone())  # as PID 1, so that the sidecar knows that the worker ends with it
+        w.ends.callback(self.run.kill)  # unshare ignores TERM
+
+    def value_of(self, variable: Any) -> str:
+        """Each Pod has a revision of its own."""
+        if "valueFrom" not in variable:
+            return str(variable["value"])
+        return {"metadata.name": self.name, "metadata.namespace": "default", "status.podIP": "127.0.0.1",
+                "metadata.labels['pod-template-hash']": self.name,
+                "metadata.labels['controller-revision-hash']": self.name}[variable["valueFrom"]["fieldRef"]["fieldPath"]]
+
+    def start(self, container: Any, *before: str) -> subprocess.Popen[bytes]:
+        variables = {variable["name"]: self.value_of(variable) for variable in container.get("env", [])}
+
+        def expand(word: str) -> str:
+            for mount in container["volumeMounts"]:
+                word = word.replace(mount["mountPath"], str(self.folder / mount["name"]))
+            word = re.sub(r"=:\d+$", f"=127.0.0.1:{self.port}", word)
+            return re.sub(r"\$\((\w+)\)", lambda name: variables[name[1]], word)
+        return self.w.spawn(*before, *map(expand, container["command"] + container.get("args", [])), environment=variables)
+
+    def passes(self, probe: str) -> bool:
+        return get(f"http://127.0.0.1:{self.port}{self.container[probe]['httpGet']['path']}")[0] == 200
+
+    def serves(self, service: Any) -> None:
+        def is_selected() -> bool:
+            labels = self.w.request("GET", f"/api/v1/namespaces/default/pods/{self.name}")["metadata"]["labels"]
+            return bool(service["spec"]["selector"].items() <= labels.items())
+        wait_for(lambda: self.passes("livenessProbe") and self.passes("readinessProbe") and is_selected(), f"{self.name} to serve")
+
+
+def enforce(w: World, role: Any) -> None:
+    """The server forbids Leasehold each verb that the Role does not grant."""
+    granted = {(resource, verb) for rule in role["rules"] for resource in rule["resources"] for verb in rule["verbs"]}
+    for resource in RESOURCES:
+        for verb in VERBS:
+            if (resource, verb) not in granted:
+                w.server.fault(action="refuse", code=403, resource=resource, verb=verb, user_agent="leasehold/")
+
+
+def play(new: Version, tool: Version, image: Version, kind: str, *options: str) -> None:
+    """A rollout changes only the image. The new Pod proves itself and is killed, and its sidecar lets the old Pod lead again."""
+    with world(new) as w:
+        text, objects = inject(w, tool.leasehold, application(w, kind, new.build / "stamper", w.folder / "$(POD_NAME).stamps"), *ALWAYS, *options)
+        again = inject(w, new.leasehold, text)[1]
+        assert again.keys() == objects.keys(), f"a second pass of today's inject makes {list(again)} of {list(objects)}"
+        if "--outlive=1h" in options:  # on an empty Lease, the first worker would wait for a lease duration
+            assert w.run(tool.leasehold, "run", "app", "--", "true").returncode == 0
+        enforce(w, objects["Role/app-leasehold"])
+
+        pods = []
+        for name, version in (("before", tool), ("after", image)):
+            pods.append(Pod(w, pod_of(objects[f"{kind}/app"]), name, version))
+            pods[-1].serves(objects["Service/app"])
+        kill_at_one_blow(pods[1].run.pid)
+        wait_for(lambda: len(pods[0].stamps.read()) == 2, "the first Pod to work again")
+        pods[0].serves(objects["Service/app"])
+
+        assert all(pod.sidecar.poll() is None for pod in pods), "a sidecar has ended"
+        assert overlap([(first, last) for pod in pods for _, first, last, _ in pod.stamps.read()]) == 0.0, "two workers lived at once"
+        complaints = re.findall(r".*(?:forbid|LEASEHOLD_).*", (w.folder / "log").read_text())
+        assert not complaints, complaints
+
+
+def main() -> int:
+    old, new = versions(*sys.argv[1:3])
+    if "inject" not in json.loads(old.record.read_text())["commands and options"]:
+        print("manifests: this version has no inject")
+        return 0
+    if not alone():
+        sys.exit("manifests: a PID namespace is needed and cannot be made here; run as root")
+
+    begin = time.monotonic()
+    with concurrent.futures.ThreadPoolExecutor(len(CASES)) as pool:
+        plays = {f"{' '.join(case)}, written by {tool.name}, with the image of {image.name}": pool.submit(play, new, tool, image, *case)
+                 for tool, image in ((old, new), (new, old)) for case in CASES}
+    failures = [f"{name}: {future.exception()}" for name, future in plays.items() if future.exception()]
+    for failure in failures:
+        print(f"manifests: {failure}")
+    print(f"manifests: {len(plays) - len(failures)} of {len(plays)} work with the other version's binary ({time.monotonic() - begin:.0f} s)")
+    return 1 if failures else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
