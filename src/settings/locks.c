@@ -67,21 +67,11 @@ void locks_set_former(leasehold_options *found, const leasehold_options *former,
     }
 }
 
-static bool is_only_named(const struct dialect *dialect, const json_t *object, const char *group, const struct record *record)
-{
-    json_t *note = note_read(dialect, object, group, "named");
-    bool counts = note && object_nonce(json_object_get(note, "nonce")) == record->mark.nonce;
-    json_decref(note);
-    return counts;
-}
-
 int locks_put_named(const struct dialect *dialect, json_t *object, const char *group, const struct record *before, uint64_t nonce)
 {
-    char digits[OBJECT_NONCE_SIZE], text[2 * OBJECT_NONCE_SIZE];
-    if (before->mark.present && !is_only_named(dialect, object, group, before))
+    if (before->mark.present && !note_is_of_holder(dialect, object, group, "named", before))
         return 0;
-    snprintf(text, sizeof text, "{\"nonce\":\"%s\"}", object_nonce_text(nonce, digits));
-    return note_put(dialect, object, group, "named", text);
+    return note_put_holder(dialect, object, group, "named", nonce);
 }
 
 static bool is_used(enum lock_role role, const struct dialect *dialect, const json_t *object, const char *group, struct record *ret)
@@ -95,7 +85,8 @@ static bool is_used(enum lock_role role, const struct dialect *dialect, const js
     if (role == LOCK_NAMED)
         return record.kind == RECORD_HELD;
     if (role == LOCK_FORMER)
-        return (record.mark.present || version.author == RECORD_BY_LEASEHOLD) && !is_only_named(dialect, object, group, &record);
+        return (record.mark.present || version.author == RECORD_BY_LEASEHOLD) &&
+               !note_is_of_holder(dialect, object, group, "named", &record);
 
     /* Camel labels only a Lease that it has created. In any other, it is a holder that is not a Leasehold. */
     const char *provider = object_text(fields_get(fields_get(fields_get(object, "metadata"), "labels"), "provider"));

@@ -34,3 +34,18 @@ int note_put(const struct dialect *d, json_t *object, const char *group, const c
     json_t *notes = parent ? fields_child(parent, d->shared ? "data" : "annotations") : NULL;
     return notes ? fields_set(notes, key_of(d, group, name, key), json_string(text)) : LEASEHOLD_ERR_MEMORY;
 }
+
+int note_put_holder(const struct dialect *d, json_t *object, const char *group, const char *name, uint64_t nonce)
+{
+    char digits[OBJECT_NONCE_SIZE], text[2 * OBJECT_NONCE_SIZE];
+    snprintf(text, sizeof text, "{\"nonce\":\"%s\"}", object_nonce_text(nonce, digits));
+    return note_put(d, object, group, name, text);
+}
+
+bool note_is_of_holder(const struct dialect *d, const json_t *object, const char *group, const char *name, const struct record *record)
+{
+    json_t *note = note_read(d, object, group, name);
+    bool counts = note && object_nonce(json_object_get(note, "nonce")) == record->mark.nonce;
+    json_decref(note);
+    return counts;
+}
