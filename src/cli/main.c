@@ -11,6 +11,7 @@
 #include "cli/commands/commands.h"
 #include "cli/commands/completion.h"
 #include "cli/commands/dev.h"
+#include "cli/common/api.h"
 #include "cli/common/events.h"
 #include "cli/common/flags_rules.h"
 #include "cli/common/check.h"
@@ -91,6 +92,7 @@ static int run(const struct command *command, int argc, char **argv)
         events_set_format(argc, argv);
     if (!flags_parse(command, run_flags, command->traits & COMMAND_ASKS_NOBODY, argc, argv, &a, &code))
         return code;
+    api_ignore_application_openssl(a.options);
     bool may_run = (command->traits & COMMAND_JUDGES_OPTIONS) || flags_rules_check(&a);
     code = may_run ? command->run(&a) : EXIT_USAGE;
     flags_free(&a);

@@ -132,6 +132,7 @@ int http_call_new(struct http_transport *transport, const struct transport_reque
         return LEASEHOLD_ERR_MEMORY;
     call->transport = transport;
     call->lane = lane;
+    call->route = transport->route;
     LIST_ADD(transport->calls, call);
     transport->call_count++;
     lane->calls++;

@@ -56,7 +56,7 @@ static bool is_rejected(const struct transport_call *call, CURLcode code)
 static bool lacks_tls(const struct transport_call *call, CURLcode code)
 {
     const struct kube_config *config = call->transport->config;
-    return call->outcome == TRANSPORT_NOT_SENT && code == CURLE_OPERATION_TIMEDOUT && call->reached && config->tls && !config->proxy.url;
+    return call->outcome == TRANSPORT_NOT_SENT && code == CURLE_OPERATION_TIMEDOUT && call->reached && config->tls && !call->route->proxy;
 }
 
 static enum http_cause cause_of(const struct transport_call *call, CURLcode code)
@@ -127,7 +127,7 @@ static const char *name_variables(const struct kube_config *config)
 static void explain_not_sent(struct transport_call *call, CURLcode code, const char *says)
 {
     const struct kube_config *config = call->transport->config;
-    const char *origin = call->transport->origin;
+    const char *origin = call->route->origin;
     char *message = call->message;
     switch (cause_of(call, code)) {
     case HTTP_CAUSE_SERVER_CERTIFICATE:
@@ -160,7 +160,7 @@ static void explain_not_sent(struct transport_call *call, CURLcode code, const c
 /* With TLS 1.3 the server does this after it has received the request. */
 static void explain_rejection(struct transport_call *call, const char *says)
 {
-    const char *origin = call->transport->origin, *source = call->transport->config->source;
+    const char *origin = call->route->origin, *source = call->transport->config->source;
     if (has_client_certificate(call))
         snprintf(call->message, MESSAGE_MAX,
                  "%s: the server rejected the client certificate of %s (%s): check that it has not expired, and that the server trusts its "
@@ -182,7 +182,7 @@ static void blame_file(struct transport_call *call)
 
 void http_call_explain(struct transport_call *call, CURLcode code)
 {
-    const char *origin = call->transport->origin;
+    const char *origin = call->route->origin;
     char *message = call->message;
     char says[CURL_ERROR_SIZE];
     copy_error(call, code, says);

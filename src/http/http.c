@@ -1,6 +1,5 @@
 #include "http/http.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -61,28 +60,19 @@ struct transport http_transport_interface(struct http_transport *transport)
 
 /* ---- new and free ---- */
 
-static bool is_address(const char *host)
-{
-    unsigned char bytes[sizeof(struct in6_addr)];
-    return inet_pton(AF_INET, host, bytes) == 1 || inet_pton(AF_INET6, host, bytes) == 1;
-}
-
 static int set_names(struct http_transport *transport, const char *user_agent)
 {
     const struct kube_config *config = transport->config;
-    const char *proxy = config->proxy.url, *scheme = config->tls ? "https" : "http";
-    char server[KUBE_AUTHORITY_MAX], name[KUBE_AUTHORITY_MAX];
-    kube_authority(config->host, config->port, server);
+    const char *scheme = config->tls ? "https" : "http";
+    char name[KUBE_AUTHORITY_MAX];
     kube_authority(config->tls_server_name ? config->tls_server_name : config->host, config->port, name);
     snprintf(transport->user_agent, sizeof transport->user_agent, "%s", user_agent ? user_agent : "leasehold/" LEASEHOLD_VERSION_STRING);
     for (char *c = transport->user_agent; *c != '\0'; c++)
         if (*c < ' ' || *c > '~')
             *c = '?';
-    if (asprintf(&transport->origin, "%s://%s%s%s", scheme, server, proxy ? " by the proxy " : "", proxy ? proxy : "") < 0)
-        transport->origin = NULL;
     if (asprintf(&transport->url, "%s://%s%s", scheme, name, config->path_prefix) < 0)
         transport->url = NULL;
-    return transport->origin && transport->url ? 0 : LEASEHOLD_ERR_MEMORY;
+    return transport->url ? 0 : LEASEHOLD_ERR_MEMORY;
 }
 
 static void set_lanes(struct http_transport *transport, unsigned lock_connections)
@@ -131,9 +121,8 @@ int http_transport_new(struct loop *loop, const struct kube_config *config, cons
     if (error == 0 && (config->tls || config->proxy.url))
         error = kube_certificates_new(config, &transport->certificates);
     http_tls_open(transport);
-    const char *first = config->proxy.host ? config->proxy.host : config->host; /* connections go to the proxy, if there is one */
-    if (error == 0 && !is_address(first))
-        error = resolver_new(loop, first, HTTP_ADDRESSES_MAX, http_on_resolved, transport, &transport->resolver);
+    if (error == 0)
+        error = http_routes_open(transport, http_on_resolved);
     for (unsigned i = 0; i < HTTP_POOLS && error == 0; i++)
         error = http_pool_init(&transport->pools[i], transport, HTTP_IDLE_CONNECTIONS);
     if (error != 0) {
@@ -161,12 +150,11 @@ struct http_transport *http_transport_free(struct http_transport *transport)
     loop_timer_set(transport->loop, &transport->expiry_timer, LEASEHOLD_NEVER);
     loop_timer_set(transport->loop, &transport->pump_timer, LEASEHOLD_NEVER);
     loop_timer_set(transport->loop, &transport->late_timer, LEASEHOLD_NEVER);
-    transport->resolver = resolver_free(transport->resolver);
+    http_routes_close(transport);
     transport->exec = http_exec_free(transport->exec);
     transport->token = kube_token_free(transport->token);
     transport->certificates = kube_certificates_free(transport->certificates);
     http_tls_close(transport);
-    free(transport->origin);
     free(transport->url);
     free(transport);
     return NULL;

@@ -5,7 +5,7 @@
  *   credentials.c  chooses credentials and certificates for a request
  *   request.c      passes one request to libcurl, and receives its answer
  *   pool.c         connections: libcurl's sockets on the loop
- *   tls.c, error.c, call.c
+ *   route.c, tls.c, error.c, call.c
  *
  * The lower files do not call back. They leave their results in two lists, which the pump reads in the same dispatch: calls that libcurl
  * has finished (http_pool_next_finished()), and calls with something to report (`ready` of the transport). */
@@ -60,6 +60,14 @@ struct http_lane {
     unsigned late_count;
 };
 
+/* A way to the server. */
+struct http_route {
+    const struct kube_proxy *proxy; /* NULL: directly */
+    struct resolver *resolver;      /* for the name of the server or proxy; NULL: the configuration gives an address */
+    char *origin;                   /* name of the server in error messages: "https://host:port", and the proxy if there is one */
+    struct http_route *other;       /* to try if this one fails; NULL: none */
+};
+
 /* The states of a call:
  *
  *           launched            finished, out of time, cancelled
@@ -93,6 +101,8 @@ struct transport_call {
     bool stream, protobuf, urgent;
 
     CURL *easy;
+    struct http_route *route;          /* of the last try, or the one that it waits for */
+    bool rerouted;                     /* it has failed on the other route */
     struct kube_reading *certificates; /* used by the last try; NULL without TLS */
     bool standing;                     /* this try may only use a connection that is already established */
     bool opened;                       /* this try has opened a connection */
@@ -148,11 +158,10 @@ struct http_transport {
     struct kube_certificates *certificates;
     struct http_exec *exec;                /* the credential plugin; NULL: none */
     const struct kube_exec_answer *answer; /* the last credential of the plugin; NULL: no plugin */
-    struct resolver *resolver;             /* for the name of the server or proxy; NULL: the configuration gives an address */
+    struct http_route routes[2], *route;   /* `route` is the one for the next request */
     pid_t owner;
     char user_agent[HTTP_USER_AGENT_MAX];
-    char *origin; /* name of the server in error messages: "https://host:port", and the proxy if there is one */
-    char *url;    /* beginning of each request's URL: the name in the server's certificate, and the path prefix */
+    char *url; /* beginning of each request's URL: the name in the server's certificate, and the path prefix */
     bool by_files, report_certificate;
     http_address_fn *on_address; /* NULL: not wanted */
     void *address_user;
@@ -232,6 +241,18 @@ void http_call_drop_easy(struct transport_call *call);
 bool http_socket_reached(const struct http_socket *s);
 /* Makes the next close() of the socket send RST. */
 void http_socket_reset(struct http_socket *s);
+
+/* route.c */
+
+/* `on_resolved` gets the transport. Returns 0 or LEASEHOLD_ERR_MEMORY. Call http_routes_close() in both cases. */
+int http_routes_open(struct http_transport *transport, resolver_fn *on_resolved);
+void http_routes_close(struct http_transport *transport);
+/* The call could not be sent. Chooses the other route for the next requests, if there is one. */
+void http_route_failed(const struct transport_call *call);
+/* The server has answered the call. Its route is the only one from now on. */
+void http_route_works(const struct transport_call *call);
+/* Returns how much of its remaining time the call may take to connect. */
+int64_t http_route_connect_ns(const struct transport_call *call, int64_t left_ns);
 
 /* connect_probes.c */
 

@@ -91,6 +91,7 @@ static void note_served(const struct transport_call *call)
 {
     struct http_transport *transport = call->transport;
     transport->served = true;
+    http_route_works(call);
     transport->trouble = (struct http_trouble){ .kind = HTTP_TROUBLE_NONE };
     /* libcurl also uses an old connection again if only the key has changed. An answer on it does not prove that the new key works. */
     if (!call->certificates || !call->opened || !kube_certificates_served(transport->certificates, call->certificates))
@@ -105,6 +106,8 @@ static void note_served(const struct transport_call *call)
 static void fail(struct transport_call *call, enum transport_outcome outcome, CURLcode code)
 {
     call->outcome = outcome;
+    if (outcome == TRANSPORT_NOT_SENT)
+        http_route_failed(call);
     if (call->stage == TRANSPORT_STAGE_OTHER)
         call->stage = http_call_stage(call, code);
     if (call->fault == HTTP_FAULT_NONE && !call->open)
@@ -135,7 +138,7 @@ static void fail_launch(struct transport_call *call)
     fail(call, TRANSPORT_NOT_SENT, CURLE_OUT_OF_MEMORY);
 }
 
-/* Puts a call back into the queue, where it waits for another credential. */
+/* Puts a call back into the queue, where it waits for another credential or route. */
 static void requeue(struct transport_call *call)
 {
     lane_leave(call);
@@ -154,12 +157,26 @@ static void launch_again(struct transport_call *call, leasehold_time now)
     fail_launch(call);
 }
 
-/* Tries a call again with other credentials or certificates, if there are any. Returns true if it did. */
+/* Returns true if the call has not reached the server, and should try the other route. */
+static bool reroute(struct transport_call *call)
+{
+    if (call->maybe_sent || call->rerouted || !call->route->other)
+        return false;
+    http_route_failed(call);
+    call->rerouted = true;
+    return true;
+}
+
+/* Tries a call again with other credentials or certificates, or on another route, if there are any. Returns true if it did. */
 static bool retry(struct transport_call *call, CURLcode code)
 {
     leasehold_time now = clock_now();
-    if (now.boot_ns >= call->expiry.key || !http_has_others(call, code, now))
+    if (now.boot_ns >= call->expiry.key)
         return false;
+    bool has_others = http_has_others(call, code, now);
+    if (!has_others && !reroute(call))
+        return false;
+
     http_call_take_back(call, code != CURLE_OK);
     call->retried = call->retried || code == CURLE_OK;
     call->reached = false;
@@ -167,7 +184,8 @@ static bool retry(struct transport_call *call, CURLcode code)
     call->body_size = call->headers_size = 0;
     call->retry_after_ns = call->date_us = 0;
     call->error[0] = '\0';
-    if (code == CURLE_OK && call->transport->exec) {
+    bool needs_plugin = code == CURLE_OK && call->transport->exec;
+    if (needs_plugin || !has_others) {
         requeue(call);
         return true;
     }
@@ -233,8 +251,8 @@ static void finish(struct transport_call *call, CURLcode code)
         http_call_set_ready(call);
         return;
     }
-    if (!connected && transport->resolver)
-        resolver_suspect(transport->resolver);
+    if (!connected && call->route->resolver)
+        resolver_suspect(call->route->resolver);
     if (!connected)
         fail(call, TRANSPORT_NOT_SENT, code);
     else if (code == CURLE_OPERATION_TIMEDOUT && !call->open)
@@ -256,8 +274,8 @@ void http_on_expiry(void *user, leasehold_time now)
         http_call_withdraw(call, true);
         if (active)
             http_pool_distrust(pool, LEASEHOLD_NEVER); /* other connections may hang for the same reason */
-        if (active && !sent && transport->resolver)
-            resolver_suspect(transport->resolver);
+        if (active && !sent && call->route->resolver)
+            resolver_suspect(call->route->resolver);
         fail(call, !sent ? TRANSPORT_NOT_SENT : call->open ? TRANSPORT_BROKEN : TRANSPORT_TIMED_OUT, CURLE_OPERATION_TIMEDOUT);
     }
 }
@@ -330,10 +348,11 @@ static void deliver(struct http_transport *transport)
 /* Launches waiting calls, as long as the limits allow it and there are a credential and an address. */
 static void lane_launch(struct http_lane *lane, leasehold_time now)
 {
-    struct resolver *resolver = lane->pool->transport->resolver;
     lane_sort(lane, now);
     while (lane_has_room(lane) && heap_first(&lane->queue)) {
         struct transport_call *call = HEAP_OWNER(heap_first(&lane->queue), struct transport_call, wait);
+        call->route = call->transport->route;
+        struct resolver *resolver = call->route->resolver;
         enum kube_credential_state credential = http_exec_admit(call, now);
         if (credential == KUBE_CREDENTIAL_WAIT)
             return; /* the pump runs again when the plugin has ended */
@@ -377,19 +396,24 @@ void http_on_pump(void *user, leasehold_time now)
     loop_timer_set(transport->loop, &transport->late_timer, again_ns);
 }
 
-/* The resolver has finished. If it knows no address of the server, all waiting calls fail. */
+/* A resolver has finished. If that of the present route knows no address, all waiting calls fail. */
 void http_on_resolved(void *user)
 {
     struct http_transport *transport = user;
+    struct http_route *route = transport->route;
     http_pump_soon(transport);
-    if (resolver_addresses(transport->resolver))
+    bool has_failed = route->resolver && !resolver_addresses(route->resolver) && resolver_message(route->resolver)[0];
+    if (!has_failed)
         return;
     for (unsigned i = 0; i < HTTP_LANES; i++) {
         struct heap_node *first;
         while ((first = heap_first(&transport->lanes[i].queue))) {
             struct transport_call *call = HEAP_OWNER(first, struct transport_call, wait);
-            snprintf(call->error, sizeof call->error, "%s cannot be resolved: %s",
-                     transport->config->proxy.host ? "the proxy's name" : "its name", resolver_message(transport->resolver));
+            call->route = route;
+            if (reroute(call))
+                return;
+            snprintf(call->error, sizeof call->error, "%s cannot be resolved: %s", route->proxy ? "the proxy's name" : "its name",
+                     resolver_message(route->resolver));
             fail_queued(call, CURLE_COULDNT_RESOLVE_HOST);
         }
     }

@@ -205,11 +205,11 @@ static bool build_route(struct transport_call *call)
     char server[KUBE_AUTHORITY_MAX];
     if (config->tls_server_name && !append(&call->connect_to, "::%s", kube_authority(config->host, config->port, server)))
         return false;
-    if (!call->transport->resolver)
+    if (!call->route->resolver)
         return true;
-    const struct kube_proxy *proxy = config->proxy.host ? &config->proxy : NULL;
+    const struct kube_proxy *proxy = call->route->proxy;
     return append(&call->resolve, "%s:%u:%s", proxy ? proxy->host : config->host, (unsigned)(proxy ? proxy->port : config->port),
-                  resolver_addresses(call->transport->resolver));
+                  resolver_addresses(call->route->resolver));
 }
 
 static CURLcode set_method(struct transport_call *call)
@@ -297,7 +297,7 @@ int http_call_launch(struct transport_call *call, leasehold_time now)
     CURLcode code = memory ? CURLE_OK : CURLE_OUT_OF_MEMORY;
     int64_t left_ns = call->expiry.key > now.boot_ns ? call->expiry.key - now.boot_ns : 0;
     if (code == CURLE_OK)
-        code = set_manners(call, url, left_ns);
+        code = set_manners(call, url, http_route_connect_ns(call, left_ns));
     if (code == CURLE_OK)
         code = http_proxy_set(call);
     if (code == CURLE_OK)
@@ -315,7 +315,6 @@ int http_call_launch(struct transport_call *call, leasehold_time now)
     if (code == CURLE_OK)
         return 0;
     http_call_drop_easy(call);
-    snprintf(call->message, sizeof call->message, "%s: the request cannot be prepared (%s)", call->transport->origin,
-             curl_easy_strerror(code));
+    snprintf(call->message, sizeof call->message, "%s: the request cannot be prepared (%s)", call->route->origin, curl_easy_strerror(code));
     return LEASEHOLD_ERR_MEMORY;
 }

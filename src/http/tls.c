@@ -220,11 +220,11 @@ static CURLcode set_proxy(struct transport_call *call)
 
 CURLcode http_proxy_set(struct transport_call *call)
 {
-    const struct kube_proxy *proxy = &call->transport->config->proxy;
+    const struct kube_proxy *proxy = call->route->proxy;
     CURLcode code = CURLE_OK;
-    HTTP_SET(CURLOPT_PROXY, proxy->url ? proxy->url : "");
+    HTTP_SET(CURLOPT_PROXY, proxy ? proxy->url : "");
     HTTP_SET(CURLOPT_NOPROXY, ""); /* src/kube has already applied the environment */
-    if (!proxy->url)
+    if (!proxy)
         return code;
     HTTP_SET(CURLOPT_HEADEROPT, (long)CURLHEADER_SEPARATE);
     if (proxy->username) {

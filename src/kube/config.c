@@ -171,12 +171,21 @@ static int load_into(struct kube_config *c, const struct kube_options *options, 
     return kube_fail(message, LEASEHOLD_ERR_CONFIG, "%s", kube_files_none());
 }
 
+bool kube_ignores_application(const struct kube_options *options)
+{
+    const struct kube_overrides *o = &options->overrides;
+    bool names_entry = kube_given(options->context) || kube_given(o->cluster) || kube_given(o->user);
+    bool names_source = kube_given(options->kubeconfig) || kube_given(o->server) || names_entry;
+    return options->in_application && !names_source && kube_environment(options, "KUBERNETES_SERVICE_HOST");
+}
+
 int kube_config_load(const struct kube_options *options, struct kube_config **ret_config, char message[MESSAGE_MAX])
 {
     struct kube_config *c = calloc(1, sizeof *c);
     if (!c)
         return kube_fail_memory(message);
-    int error = load_into(c, options, message);
+    c->ignores_application = kube_ignores_application(options);
+    int error = c->ignores_application ? kube_load_account(c, options, message) : load_into(c, options, message);
     if (error == 0 && !c->proxy.url)
         error = kube_proxy_of_environment(c, options, message);
     if (error == 0)

@@ -79,6 +79,7 @@ struct kube_config {
     struct kube_exec *exec;    /* a credential plugin; only if none of the credentials above is set; NULL: none */
     char *impersonation;       /* headers for each request, such as "Impersonate-User: NAME\n"; NULL: no impersonation */
     char *namespace_name;      /* from the context or the service account, else "default"; never NULL */
+    bool ignores_application;  /* see kube_ignores_application(); `proxy` is then only for a server that cannot be reached directly */
 };
 
 /* Settings that replace fields of a kubeconfig or service account, like the flags of kubectl with these names. NULL or "": not replaced.
@@ -108,6 +109,7 @@ struct kube_options {
     const char *context;                /* NULL or "": current-context of the kubeconfig; an error if there is no kubeconfig */
     enum kube_plugins plugins;          /* if plugins may not run, a kubeconfig that needs one is an error */
     bool credentials_over_http;         /* also send credentials over http; otherwise only over https, or to loopback */
+    bool in_application;                /* see kube_ignores_application() */
     const char *service_account_folder; /* NULL: KUBE_SERVICE_ACCOUNT_FOLDER */
     /* Returns the value of an environment variable, or NULL. The string must stay valid until loading returns. NULL instead of a function:
      * an empty environment.
@@ -121,6 +123,10 @@ struct kube_options {
     void (*log)(const void *user, bool is_warning, const char *message);
     const void *log_user;
 };
+
+/* True if the service account is used whatever kubeconfig the environment has: `in_application` is set in a Pod, and the options name no
+ * kubeconfig, no entry of one, and no server. */
+bool kube_ignores_application(const struct kube_options *options);
 
 /* Loads the configuration from files. Makes no network requests.
  *

@@ -235,7 +235,7 @@ int kube_proxy_of_environment(struct kube_config *c, const struct kube_options *
     kube_text_free(whole);
     if (error == LEASEHOLD_ERR_MEMORY)
         return kube_fail_memory(message);
-    if (error != 0)
+    if (error != 0 && !c->ignores_application) /* an application may understand proxies that we do not */
         return kube_fail(message, error, "the proxy of %s, \"%.*s\", cannot be used: %s", name, KUBE_SHOW(strchr(text, '@') ? "…@…" : text),
                          reason);
     return 0;

@@ -10,6 +10,7 @@
 #include "base/time_text.h"
 #include "core/liveness_error.h"
 #include "probe/internal.h"
+#include "service/features/ignored_lock.h"
 #include "service/features/rollout.h"
 #include "service/group.h"
 #include "service/features/heirs_report.h"
@@ -270,7 +271,7 @@ static void answer_readyz(struct probe *p, struct httpd_connection *c, const cha
     (void)query;
     for (size_t i = 0; i < p->group_count; i++) {
         struct leasehold_record record = { .size = sizeof record };
-        if (leasehold_group_record(p->groups[i], &record) != 1) {
+        if (leasehold_group_record(p->groups[i], &record) != 1 && !ignored_lock_awaits_older(p->groups[i])) {
             reply_text(c, 503, "the lock has not been read yet\n");
             return;
         }
@@ -284,7 +285,7 @@ static void answer_readyz(struct probe *p, struct httpd_connection *c, const cha
     }
 
     char why[MESSAGE_MAX], line[MESSAGE_MAX + 1];
-    bool is_ready = p->group_count == 0 || rollout_is_ready(p->groups[0], why);
+    bool is_ready = p->group_count == 0 || ignored_lock_awaits_older(p->groups[0]) || rollout_is_ready(p->groups[0], why);
     snprintf(line, sizeof line, "%s\n", is_ready ? "ok" : why);
     reply_text(c, is_ready ? 200 : 503, line);
 }

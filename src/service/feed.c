@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "service/features/ignored_lock.h"
 #include "service/group.h"
 
 /* True if a read shows that the holder's record is no longer in the object. The holder must know that at once (safety rule "stop at once"),
@@ -27,6 +28,7 @@ static void feed_group(struct lock *lock, leasehold_group *g, enum election_even
     struct election_event event = { .kind = kind, .version = lock->received_version };
     char message[MESSAGE_MAX];
     lock->dialect->read(lock->received, g->name, &event.record);
+    ignored_lock_see_own(g, &event.record, &event.version);
     bool looks_only = election_role(&g->election) == ELECTION_ROLE_OBSERVER;
     if (!looks_only && kind != ELECTION_WRITTEN && is_refused(g, lock->received, message)) {
         /* Report a refusal, as if it came from the server. The election then writes nothing into this object (safety rule "compare and

@@ -20,6 +20,7 @@
 
 struct handover_reply;
 struct heirs;
+struct ignored_lock;
 struct leader_pod;
 struct notice;
 struct lock;
@@ -84,8 +85,9 @@ struct leasehold_group {
     struct rollout_group *rollout; /* NULL: the candidate has no revision, or the group has finished */
     bool lacks_proof;              /* it has a revision that is not proven; this stays valid when the group has finished */
 
-    struct other_locks *other_locks; /* NULL: there are none */
-    const char *refusal;             /* why the group must not campaign now, because of another lock; NULL: it may */
+    struct ignored_lock *ignored_lock; /* NULL: no kubeconfig of an application leads to another lock */
+    struct other_locks *other_locks;   /* NULL: there are none */
+    const char *refusal;               /* why the group must not campaign now, because of another lock; NULL: it may */
     bool keeps_former_lock;
 
     const char *identity;

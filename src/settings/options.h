@@ -77,6 +77,7 @@ enum setting_id {
     SETTING_AS_UID,
     SETTING_AS_GROUP,
     SETTING_AS_USER_EXTRA,
+    SETTING_IN_APPLICATION,
     SETTING_NAMESPACE,
     SETTING_LOCK,
     SETTING_LOCK_NAME,
@@ -225,6 +226,8 @@ struct leasehold_options {
     leasehold_log_fn *log;
     void *log_user;
     void *host; /* for the host only, borrowed: a test stores its simulated world here */
+    /* Set by the host in the options of its service, borrowed; see service/features/ignored_lock.h. NULL: in-application has no effect. */
+    const struct application *application;
     struct command_options command;
     /* Names that an options file may contain although they are not settings, because they are options of a command. Borrowed; ends with
      * NULL. NULL: there are none. */

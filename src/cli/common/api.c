@@ -20,6 +20,17 @@ struct exchange {
     struct api_answer *answer;
 };
 
+/* Leasehold uses OpenSSL only through libcurl. The address is NULL if that has another TLS library. */
+int OPENSSL_init_crypto(uint64_t options, const void *settings) __attribute__((weak));
+enum { OPENSSL_INIT_NO_LOAD_CONFIG = 0x80 };
+
+void api_ignore_application_openssl(const leasehold_options *o)
+{
+    struct kube_options options = connection_options(o);
+    if (OPENSSL_init_crypto && kube_ignores_application(&options))
+        OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, NULL);
+}
+
 struct api *api_close(struct api *api)
 {
     if (!api)

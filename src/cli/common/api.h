@@ -11,6 +11,10 @@
 
 struct api;
 
+/* With the setting in-application, keeps OpenSSL from loading its configuration, which may need a provider that our binary lacks. This
+ * affects the whole process, so the library cannot do it. Call it before the first connection. */
+void api_ignore_application_openssl(const leasehold_options *o);
+
 /* Finds the server, and waits for the credential plugin within the time of *p. Sends no request yet. Returns 0 and *ret, to be closed with
  * api_close(), or -1 with a message. */
 int api_open(const struct arguments *a, struct patience *p, struct api **ret, char message[MESSAGE_MAX]);

@@ -1,7 +1,7 @@
 /* The features of a group, in the order in which their hooks are called.
  *
  * How they combine:
- *  - other_locks delays the start of the election. While it refuses the group, no on_record is called for a read.
+ *  - other_locks and ignored_lock delay the start of the election. While one refuses the group, no on_record is called for a read.
  *  - handover comes before preemption and heirs: if it makes the leader resign, they must see the new state.
  *  - preemption asks for a handover, but never for a job of once_every, nor with a balancer.
  *  - rollout asks for handovers, too. It comes after handover, whose wait it may replace, and before preemption, which it may forbid.
@@ -14,6 +14,7 @@
  * Options that need or exclude each other are in cli/common/flags_rules.c. */
 #include "service/features/handover.h"
 #include "service/features/heirs.h"
+#include "service/features/ignored_lock.h"
 #include "service/features/long_wait.h"
 #include "service/features/notice.h"
 #include "service/features/once_every.h"
@@ -25,16 +26,17 @@
 #include "service/features/withdrawals.h"
 
 const struct feature *const feature_list[] = {
-    &other_locks_feature, /* the lock of an earlier release, and Camel's */
-    &restored_feature,    /* fencing tokens that go backwards */
-    &handover_feature,    /* resign, transfer */
-    &rollout_feature,     /* --revision */
-    &preemption_feature,  /* --priority */
-    &withdrawals_feature, /* --outlive */
-    &heirs_feature,       /* --outlive */
-    &long_wait_feature,   /* a wait for the long lease of --outlive */
-    &once_every_feature,  /* --once-every */
-    &notice_feature,      /* --label-pod, --kubernetes-events */
-    &reminder_feature,    /* work that does not report its end */
+    &other_locks_feature,  /* the lock of an earlier release, and Camel's */
+    &ignored_lock_feature, /* the lock to which an application's kubeconfig leads */
+    &restored_feature,     /* fencing tokens that go backwards */
+    &handover_feature,     /* resign, transfer */
+    &rollout_feature,      /* --revision */
+    &preemption_feature,   /* --priority */
+    &withdrawals_feature,  /* --outlive */
+    &heirs_feature,        /* --outlive */
+    &long_wait_feature,    /* a wait for the long lease of --outlive */
+    &once_every_feature,   /* --once-every */
+    &notice_feature,       /* --label-pod, --kubernetes-events */
+    &reminder_feature,     /* work that does not report its end */
     NULL,
 };

@@ -7,6 +7,7 @@
 #include "core/explain.h"
 #include "roster/leader_pod.h"
 #include "service/exchange.h"
+#include "service/features/ignored_lock.h"
 #include "service/group.h"
 #include "service/lock.h"
 #include "service/lock_watch.h"
@@ -86,7 +87,7 @@ static bool should_keep_former(const leasehold_group *g)
 static void update_refusal(leasehold_group *g)
 {
     struct other_locks *all = g->other_locks;
-    g->refusal = NULL;
+    g->refusal = ignored_lock_refusal(g);
     for (const struct other_lock *other = all->locks; other < all->locks + LOCK_ROLES; other++) {
         if (other->group && other->knowledge == USED) {
             explain_use(other, all->refusal);
@@ -306,6 +307,8 @@ bool other_locks_settle(leasehold_group *g)
 {
     struct other_locks *all = g->other_locks;
     bool are_known = true;
+    if (!ignored_lock_settle(g))
+        return false;
     if (!all)
         return true;
     if (should_keep_former(g))

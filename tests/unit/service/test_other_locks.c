@@ -1,4 +1,4 @@
-/* A group whose settings file also leads to the lock of an earlier release, or to Camel's Lease. */
+/* A group whose settings file also leads to the lock of an earlier release, or to Camel's Lease, or whose application has a kubeconfig. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,6 +10,7 @@
 #include "camel/file.h"
 #include "script.h"
 #include "core/liveness_error.h"
+#include "service/features/ignored_lock.h"
 
 #define KEY "quarkus.camel.cluster.kubernetes."
 #define DEFAULTS KEY "resource-name=x"                 /* ConfigMap x; Camel has the Lease x-g */
@@ -23,7 +24,7 @@
     "term\":\"{\\\"holder\\\":\\\"b\\\",\\\"nonce\\\":\\\"00000000000b0000\\\",\\\"transitions\\\":0,\\\"leaseDurationMs\\\":15000,"       \
     "\\\"released\\\":false}\"}"
 
-enum { STEP_MS = 100, OBJECTS = 5 };
+enum { STEP_MS = 100, OBJECTS = 6 };
 
 static struct script *w;
 static leasehold_group *g;
@@ -37,7 +38,7 @@ static struct object {
     int refusal, reads, writes;
     char text[2048]; /* "": it does not exist */
 } objects[OBJECTS], *const configmap_x = &objects[0], *const lease_x = &objects[1], *const lease_xg = &objects[2],
-                           *const lease_g = &objects[3];
+                           *const lease_g = &objects[3], *const ignored = &objects[5]; /* the Lease g in the namespace old */
 
 static void put(struct object *o, const char *metadata)
 {
@@ -52,6 +53,8 @@ static bool is_about(const struct call *c, const struct object *o)
 {
     char name[64];
     snprintf(name, sizeof name, "\"name\":\"%s\"", o->name);
+    if ((strstr(c->path, "/old/") != NULL) != (o == ignored))
+        return false;
     return strstr(c->path, o->resource) && (c->body ? strstr(c->body, name) != NULL : strcmp(strrchr(c->path, '/') + 1, o->name) == 0);
 }
 
@@ -104,7 +107,7 @@ static void begins(const char *file, int role)
 static int prepares(void **state)
 {
     (void)state;
-    static const char *const names[OBJECTS] = { "x", "x", "x-g", "g", "x-h" };
+    static const char *const names[OBJECTS] = { "x", "x", "x-g", "g", "x-h", "g" };
     for (int i = 0; i < OBJECTS; i++)
         objects[i] = (struct object){ .resource = i == 0 ? "configmaps" : "leases", .name = names[i] };
     logged[0] = '\0';
@@ -304,8 +307,9 @@ static void a_kept_group_waits_for_a_holder_of_the_named_lock(void **state)
     does_not_lead();
     pass(11000);
     does_not_lead();
-    pass(12000);
+    pass(8000);
     leads();
+    assert_false(ignored_lock_awaits_older(g));
 }
 
 static void a_kept_configmap_allows_no_pause(void **state)
@@ -346,6 +350,163 @@ static void calls_before_the_choice_are_not_lost(void **state)
     leasehold_group_unref(h);
 }
 
+/* ---- the kubeconfig of an application ---- */
+
+#define OTHER_UID "99999999-2222-3333-4444-555555555555"
+#define OWN_UID "11111111-2222-3333-4444-555555555555"
+#define HOME ",\"leasehold.dev/home\":\"{\\\"nonce\\\":\\\"00000000000b0000\\\"}\""
+
+/* The clock of the script begins in 2026. `holder` "": released. */
+static void write_lease(struct object *o, const char *uid, const char *holder, int year, const char *notes)
+{
+    version++;
+    snprintf(o->text, sizeof o->text,
+             "{\"apiVersion\":\"coordination.k8s.io/v1\",\"kind\":\"Lease\",\"metadata\":{\"name\":\"g\",\"namespace\":\"default\","
+             "\"uid\":\"%s\",\"resourceVersion\":\"%u\",\"annotations\":{\"leasehold.dev/term\":\"{\\\"holder\\\":\\\"b\\\","
+             "\\\"nonce\\\":\\\"00000000000b0000\\\",\\\"transitions\\\":0,\\\"leaseDurationMs\\\":15000,\\\"released\\\":%s}\"%s}},"
+             "\"spec\":{\"holderIdentity\":\"%s\",\"leaseDurationSeconds\":15,\"renewTime\":\"%d-01-01T00:00:00.%06uZ\"}}",
+             uid, version, holder[0] ? "false" : "true", notes, holder, year, version);
+}
+
+static void older_pod_leads(int seconds, int year)
+{
+    for (; seconds > 0; seconds -= 2) {
+        write_lease(ignored, OTHER_UID, "b", year, "");
+        pass(2000);
+    }
+}
+
+static void begins_in_application(void)
+{
+    static struct application application;
+    w = script_open("confirm-stop", "no");
+    application = (struct application){ w->s->host.transport, "https://other:443", "old", false };
+    w->s->options->application = &application;
+    leasehold_options_set_log(w->s->options, log_line, NULL);
+    g = script_group(w, "g", LEASEHOLD_CANDIDATE);
+    pass(1000);
+}
+
+static void an_unused_kubeconfig_delays_nothing(void **state)
+{
+    (void)state;
+    begins_in_application();
+    leads();
+    assert_non_null(strstr(lease_g->text, "leasehold.dev/home"));
+    assert_string_equal(logged, "");
+}
+
+static void a_rolling_update_moves_the_lock_after_the_last_older_pod(void **state)
+{
+    (void)state;
+    write_lease(ignored, OTHER_UID, "b", 2026, "");
+    begins_in_application();
+    older_pod_leads(40, 2026);
+    assert_true(ignored_lock_awaits_older(g));
+    says("older Pods may use Lease old/g at https://other:443");
+
+    write_lease(ignored, OTHER_UID, "", 2026, ""); /* an older standby is slow to take over */
+    pass(12000);
+    older_pod_leads(10, 2026);
+    write_lease(ignored, OTHER_UID, "", 2026, "");
+    pass(14000);
+    assert_true(ignored_lock_awaits_older(g));
+    assert_int_equal(lease_g->writes, 0);
+
+    pass(12000);
+    leads();
+    assert_int_equal(ignored->writes, 0);
+}
+
+static void a_pod_without_access_to_its_own_lock_replaces_no_older_one(void **state)
+{
+    (void)state;
+    lease_g->refusal = 403;
+    write_lease(ignored, OTHER_UID, "b", 2026, "");
+    begins_in_application();
+    assert_false(ignored_lock_awaits_older(g));
+}
+
+static void the_lease_of_a_killed_older_pod_expires_first(void **state)
+{
+    (void)state;
+    write_lease(ignored, OTHER_UID, "b", 2026, "");
+    begins_in_application();
+    pass(28000);
+    assert_int_equal(lease_g->writes, 0);
+    pass(10000);
+    leads();
+}
+
+static void a_kubeconfig_that_never_works_delays_for_a_lease_duration(void **state)
+{
+    (void)state;
+    ignored->refusal = 403;
+    begins_in_application();
+    pass(13000);
+    assert_int_equal(lease_g->writes, 0);
+    assert_false(ignored_lock_awaits_older(g));
+    says("cannot be read (status 403)");
+    pass(8000);
+    leads();
+    int reads = ignored->reads;
+    pass(30000);
+    assert_int_equal(ignored->reads, reads);
+}
+
+static void a_used_lock_that_can_no_longer_be_read_still_counts(void **state)
+{
+    (void)state;
+    write_lease(ignored, OTHER_UID, "b", 2026, "");
+    begins_in_application();
+    ignored->refusal = 503;
+    pass(70000);
+    assert_int_equal(lease_g->writes, 0);
+    says("restart this Pod");
+}
+
+static void after_the_move_a_restart_does_not_wait(void **state)
+{
+    (void)state;
+    write_lease(ignored, OTHER_UID, "b", 2024, "");
+    write_lease(lease_g, OWN_UID, "", 2025, "");
+    begins_in_application();
+    leads();
+    assert_null(strstr(logged, "older Pods"));
+
+    older_pod_leads(6, 2024); /* a rollback, on a machine with a wrong clock */
+    does_not_lead();
+}
+
+static void a_second_upgrade_after_a_rollback_waits_again(void **state)
+{
+    (void)state;
+    write_lease(lease_g, OWN_UID, "", 2024, "");
+    write_lease(ignored, OTHER_UID, "b", 2025, "");
+    begins_in_application();
+    older_pod_leads(20, 2025);
+    assert_int_equal(lease_g->writes, 0);
+}
+
+static void a_copy_in_the_other_cluster_is_no_older_pod(void **state)
+{
+    (void)state;
+    write_lease(ignored, OTHER_UID, "b", 2026, HOME);
+    begins_in_application();
+    leads();
+}
+
+static void another_address_of_the_own_cluster_is_no_other_lock(void **state)
+{
+    (void)state;
+    write_lease(lease_g, OWN_UID, "", 2026, "");
+    write_lease(ignored, OWN_UID, "", 2026, "");
+    begins_in_application();
+    pass(10000);
+    leads();
+    assert_int_equal(ignored->reads, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -365,6 +526,16 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_kept_configmap_allows_no_pause, prepares, ends),
         cmocka_unit_test_setup_teardown(two_groups_cannot_keep_one_lease, prepares, ends),
         cmocka_unit_test_setup_teardown(calls_before_the_choice_are_not_lost, prepares, ends),
+        cmocka_unit_test_setup_teardown(an_unused_kubeconfig_delays_nothing, prepares, ends),
+        cmocka_unit_test_setup_teardown(a_rolling_update_moves_the_lock_after_the_last_older_pod, prepares, ends),
+        cmocka_unit_test_setup_teardown(a_pod_without_access_to_its_own_lock_replaces_no_older_one, prepares, ends),
+        cmocka_unit_test_setup_teardown(the_lease_of_a_killed_older_pod_expires_first, prepares, ends),
+        cmocka_unit_test_setup_teardown(a_kubeconfig_that_never_works_delays_for_a_lease_duration, prepares, ends),
+        cmocka_unit_test_setup_teardown(a_used_lock_that_can_no_longer_be_read_still_counts, prepares, ends),
+        cmocka_unit_test_setup_teardown(after_the_move_a_restart_does_not_wait, prepares, ends),
+        cmocka_unit_test_setup_teardown(a_second_upgrade_after_a_rollback_waits_again, prepares, ends),
+        cmocka_unit_test_setup_teardown(a_copy_in_the_other_cluster_is_no_older_pod, prepares, ends),
+        cmocka_unit_test_setup_teardown(another_address_of_the_own_cluster_is_no_other_lock, prepares, ends),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -128,6 +128,8 @@ class Options(GroupOptions, total=False):
     """Group of the impersonated user. Default: from the kubeconfig."""
     as_user_extra: Sequence[str]
     """Extra attribute of the impersonated user. Default: from the kubeconfig."""
+    in_application: Union[bool, str]
+    """This Pod belongs to an application: use the service account and its server, whatever kubeconfig or proxy the application has. Default: no."""
     user_agent: str
     """User-Agent header of all requests. Default: leasehold/VERSION."""
     balance: Union[bool, str]
