@@ -79,6 +79,8 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.labels['pod-template-hash']
+        - name: LEASEHOLD_IN_APPLICATION
+          value: "yes"
         volumeMounts:
         - name: leasehold-bin
           mountPath: /.leasehold/bin
@@ -132,6 +134,9 @@ spec:
           readOnly: true
         - name: leasehold-lock
           mountPath: /.leasehold/lock
+        env:
+        - name: LEASEHOLD_IN_APPLICATION
+          value: "yes"
         securityContext:
           allowPrivilegeEscalation: false
           readOnlyRootFilesystem: true

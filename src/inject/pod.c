@@ -1,5 +1,6 @@
 /* Edits the template of the Pods: the wrapped container, the two containers that we add, and their volumes. */
 #include <string.h>
+#include <strings.h>
 
 #include "inject/internal.h"
 
@@ -7,6 +8,8 @@ enum {
     RELEASE_S = 10,      /* of the grace period, to release the lease after the worker has ended */
     PROBE_TIMEOUT_S = 7, /* /livez waits up to 5 s for the election */
 };
+
+#define APPLICATION_VARIABLE "LEASEHOLD_IN_APPLICATION"
 
 static const char *revision_label(const struct inject *j)
 {
@@ -37,6 +40,17 @@ static void add_probe(json_t *container, const char *field, const char *path, in
                            PROBE_TIMEOUT_S));
 }
 
+/* A variable, since an older image would reject the option. */
+static void declare_application(struct inject *j)
+{
+    json_t *env = tree_get(j->container, "env");
+    if (tree_find(env, "name", APPLICATION_VARIABLE))
+        return;
+    if (tree_find(env, "name", "HTTPS_PROXY") || tree_find(env, "name", "https_proxy"))
+        inject_note(j, "Leasehold uses the application's proxy only if it cannot reach the API server directly");
+    tree_put(j->container, "env", json_pack("{ss ss}", "name", APPLICATION_VARIABLE, "value", "yes"));
+}
+
 static void wrap_container(struct inject *j)
 {
     json_t *command = json_pack("[s]", PROGRAM);
@@ -46,6 +60,7 @@ static void wrap_container(struct inject *j)
     add_variable(j->container, "POD_NAME", json_string("metadata.name"));
     add_variable(j->container, ADDRESS_VARIABLE, json_string("status.podIP"));
     add_variable(j->container, REVISION_VARIABLE, json_sprintf("metadata.labels['%s']", revision_label(j)));
+    declare_application(j);
     mount_volumes(j->container);
 
     tree_put(j->container, "ports", json_pack("{ss si}", "name", PORT_NAME, "containerPort", j->port));
@@ -120,7 +135,9 @@ static void share_access(const struct inject *j, json_t *sidecar, json_t *option
             tree_put(sidecar, "volumeMounts", json_deep_copy(mount));
     TREE_EACH (variable, tree_get(j->container, "env")) {
         const char *name = tree_text(variable, "name");
-        if (strstr(name, "KUBERNETES_SERVICE_") == name || refers_to(options, "$(", name, ")"))
+        bool chooses_server = strstr(name, "KUBERNETES_SERVICE_") == name || strcmp(name, APPLICATION_VARIABLE) == 0;
+        bool chooses_proxy = strcasecmp(name, "HTTPS_PROXY") == 0 || strcasecmp(name, "NO_PROXY") == 0;
+        if (chooses_server || chooses_proxy || refers_to(options, "$(", name, ")"))
             tree_put(sidecar, "env", json_deep_copy(variable));
     }
 }

@@ -57,6 +57,7 @@ static const char *objection_to(const char *name)
           "inject contacts no server, and the Pods use their service account; give it to kubectl or Helm" },
         { " config ", "the Role and the sidecar depend on the settings in that file; give them as options" },
         { " identity local-lock revision ", "each Pod gets its own; omit it" },
+        { " in-application ", "inject sets it as a variable; omit it" },
         { " once-every ", "Kubernetes would restart the container after each run; use a CronJob" },
     };
     char word[64];
