@@ -1,72 +1,98 @@
 #!/usr/bin/env python3
-"""The swarm: random menus by seed on every core for a while. `sim.py LEASEHOLD-SIM [--time SECONDS] [--seed N] [--jobs N]`
+"""The swarm: runs of the simulator with fresh seeds, on every core for a while.
 
-Each core takes the depths in turn, each with a range of seeds of its own. What fails is printed with the command that plays it again,
-and written as a short scenario beside the build. Ends with 1 when something failed."""
+It plays each combination of switches that `leasehold-sim --combinations` lists, in random order, for the same time and with seeds of its
+own. It prints each failure with the command that repeats it, and writes a short scenario beside the simulator. Exits with 1 after a
+failure."""
 import argparse
+import collections
 import concurrent.futures
+import dataclasses
+import math
 import os
 import pathlib
+import random
 import re
 import subprocess
 import sys
 import time
 
-DEPTHS = (("core", ()), ("store", ()), ("bytes", ()), ("core", ("--shared",)), ("bytes", ("--lock", "lease")),
-          ("core", ("--outlive",)), ("bytes", ("--outlive",)), ("core", ("--rollouts",)), ("bytes", ("--rollouts",)))
-SLICE_S = 10  # of one process; then the next depth has its turn
+SLICE_S = 10  # the longest time for one combination; then the next one has its turn
 SEEDS = 1_000_000  # more than a slice can play
+COUNTS = {"runs": r"^(\d+) runs", "simulated": r"; (\d+) s simulated", "elections": r"(\d+) elections",
+          "faults": r"elections, (\d+) faults", "events": r"; (\d+) events"}
 
 
-def play(sim, depth, more, seed, seconds, folder):
-    words = [sim, "--depth", depth, *more, "--seed", str(seed), "--time", f"{seconds:.1f}", "--shrink", str(folder / f"failed-{depth}-{seed}.seed")]
-    done = subprocess.run(words, capture_output=True, text=True)
-    number = lambda pattern: float(m[1]) if (m := re.search(pattern, done.stdout)) else 0.0
-    counts = {"runs": number(r"^(\d+) runs"), "simulated": number(r"; (\d+) s simulated"), "elections": number(r"(\d+) elections"),
-              "faults": number(r"elections, (\d+) faults"), "events": number(r"; (\d+) events")}
-    if done.returncode == 0 and counts["runs"] > 0:
-        return depth, counts, None
-    failed = re.search(r"^seed (\d+) fails: .*$", done.stdout, re.M)
-    shown = " ".join([os.path.relpath(sim), "--depth", depth, *more, "--seed", failed[1] if failed else str(seed), "--trace"])
-    said = re.findall(r"^.*\.seed: .*$", done.stdout, re.M)
-    return depth, counts, "\n  ".join([failed[0] if failed else f"ended with {done.returncode}: {done.stderr.strip()}", shown, *said])
+@dataclasses.dataclass
+class Slice:
+    switches: list[str]
+    seed: int
+    seconds: float
 
 
-def worker(index, arguments, end):
-    results, turn = [], index
-    while (left := end - time.monotonic()) > 0:
-        depth, more = DEPTHS[turn % len(DEPTHS)]
-        results.append(play(arguments.sim, depth, more, arguments.seed + turn * SEEDS, min(left, SLICE_S), arguments.sim.parent))
-        turn += arguments.jobs
-    return results
+@dataclasses.dataclass
+class Result:
+    depth: str
+    counts: dict[str, int]
+    failures: int
 
 
-def main():
+def plan(combinations: list[str], seed: int, seconds: float) -> list[Slice]:
+    """Divides the seconds among the combinations."""
+    rounds = math.ceil(seconds / SLICE_S / len(combinations))
+    order = random.Random(seed).sample(combinations, len(combinations)) * rounds
+    return [Slice(line.split(), seed + turn * SEEDS, seconds / len(order)) for turn, line in enumerate(order)]
+
+
+def play(sim: pathlib.Path, part: Slice) -> Result:
+    command = [os.path.relpath(sim), *part.switches, "--seed"]
+    shrunk = sim.parent / f"failed-{part.seed}.seed"
+    done = subprocess.run([sim, *command[1:], str(part.seed), "--time", str(part.seconds), "--keep-going", "--shrink", shrunk],
+                          capture_output=True, text=True)
+    counts = {name: int(m[1]) if (m := re.search(pattern, done.stdout, re.M)) else 0 for name, pattern in COUNTS.items()}
+
+    failures = [f"FAILED: {m[0]}\n  {' '.join(command)} {m[1]} --trace" for m in re.finditer(r"^seed (\d+) fails: .*$", done.stdout, re.M)]
+    if done.returncode not in (0, 1) or not counts["runs"]:
+        failures.append(f"FAILED: exit status {done.returncode}: {done.stderr.strip()}\n  {' '.join(command)} {part.seed} --runs {SEEDS} --hash")
+    if failures:
+        print("\n".join(failures + re.findall(r"^.*\.seed: .*$", done.stdout, re.M)), flush=True)
+    return Result(part.switches[1], counts, len(failures))
+
+
+def report(results: list[Result]) -> None:
+    totals: dict[str, collections.Counter[str]] = collections.defaultdict(collections.Counter)
+    for result in results:
+        totals[result.depth].update(result.counts)
+        totals["all"].update(result.counts)
+    for depth, t in sorted(totals.items()):
+        print(f"{depth:6} {t['runs']:9} runs  {t['elections']:10} elections  {t['faults']:10} faults  {t['events']:12} events  "
+              f"{t['simulated'] / 86400:8.1f} days simulated")
+
+
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("sim", type=lambda p: pathlib.Path(p).resolve())
+    parser.add_argument("sim", type=lambda p: pathlib.Path(p).resolve(), help="the program leasehold-sim")
     parser.add_argument("--time", type=float, default=60, help="seconds (60)")
     parser.add_argument("--seed", type=int, default=int(time.time()) * 1000, help="first seed (by the clock, and printed)")
     parser.add_argument("--jobs", type=int, default=os.cpu_count(), help="processes at once (all cores)")
+    parser.add_argument("--only", default="", metavar="REGEX", help="only the combinations that match, for example 'core.*outlive'")
     arguments = parser.parse_args()
-    print(f"sim: from seed {arguments.seed}, {arguments.jobs} at once, for {arguments.time:.0f} s", flush=True)
-    end = time.monotonic() + arguments.time
+    if arguments.time <= 0 or arguments.jobs <= 0:
+        parser.error("--time and --jobs must be positive")
+
+    allowed = subprocess.run([arguments.sim, "--combinations"], stdout=subprocess.PIPE, text=True, check=True).stdout.splitlines()
+    combinations = [line for line in allowed if re.search(arguments.only, line)]
+    if not combinations:
+        parser.error(f"--only {arguments.only} matches no line of leasehold-sim --combinations")
+
+    print(f"sim: {len(combinations)} combinations from seed {arguments.seed}, {arguments.jobs} at once, for {arguments.time:.0f} s", flush=True)
+    slices = plan(combinations, arguments.seed, arguments.time * arguments.jobs)
     with concurrent.futures.ThreadPoolExecutor(arguments.jobs) as pool:
-        results = [r for of in pool.map(lambda i: worker(i, arguments, end), range(arguments.jobs)) for r in of]
-    totals = {}
-    for depth, counts, _ in results:
-        for of in (depth, "all"):
-            total = totals.setdefault(of, dict.fromkeys(counts, 0.0))
-            for name, value in counts.items():
-                total[name] += value
-    for depth in sorted(totals):
-        t = totals[depth]
-        print(f"{depth:6} {t['runs']:9.0f} runs  {t['elections']:10.0f} elections  {t['faults']:10.0f} faults  {t['events']:12.0f} events  "
-              f"{t['simulated'] / 86400:8.1f} days simulated")
-    failed = [f for _, _, f in results if f]
-    for sentence in failed:
-        print(f"FAILED: {sentence}")
-    print(f"sim: {len(failed)} failed")
-    sys.exit(1 if failed or not results else 0)
+        results = list(pool.map(lambda part: play(arguments.sim, part), slices))
+    report(results)
+    failures = sum(result.failures for result in results)
+    print(f"sim: {failures} failed")
+    sys.exit(1 if failures else 0)
 
 
 if __name__ == "__main__":

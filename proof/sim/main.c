@@ -8,6 +8,7 @@
 #include "sim/replay.h"
 #include "sim/scenario.h"
 #include "sim/shrink.h"
+#include "sim/switches.h"
 #include "sim/trace.h"
 
 struct choices {
@@ -52,6 +53,7 @@ static void usage(FILE *to)
           "  --replay FILE    run what FILE says, as --shrink has written it\n"
           "  --shrink FILE    write the first failing run to FILE, made smaller: less time, fewer candidates, fewer faults\n"
           "  --keep-going     do not stop at the first failing seed\n"
+          "  --combinations   print each allowed combination of the switches from --depth to --policy, and exit\n"
           "Ends with 1 when a rule was broken.\n",
           to);
 }
@@ -81,6 +83,7 @@ static int parse(int count, char **arguments, struct choices *c)
         { "strained", no_argument, NULL, 'b' },
         { "outlive", no_argument, NULL, 'O' },
         { "rollouts", no_argument, NULL, 'P' },
+        { "combinations", no_argument, NULL, 'C' },
         { NULL, 0, NULL, 0 },
     };
     int option;
@@ -170,6 +173,9 @@ static int parse(int count, char **arguments, struct choices *c)
         case 'k':
             c->keep_going = true;
             break;
+        case 'C':
+            switches_list(stdout);
+            exit(0);
         case 'H':
             usage(stdout);
             exit(0);
@@ -178,8 +184,8 @@ static int parse(int count, char **arguments, struct choices *c)
             return -1;
         }
     }
-    if (c->menu.authors && !c->menu.outlive && c->menu.depth != DEPTH_CORE) {
-        fputs("leasehold-sim: --authors needs --depth core\n", stderr);
+    if (switches_conflict(&c->menu)) {
+        fprintf(stderr, "leasehold-sim: %s\n", switches_conflict(&c->menu));
         return -1;
     }
     return optind == count ? 0 : (usage(stderr), -1);

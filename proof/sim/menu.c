@@ -23,6 +23,18 @@ const char *menu_item_name(enum menu_item item)
     return names[item];
 }
 
+const char *menu_depth_name(enum menu_depth depth)
+{
+    static const char *const depths[] = { [DEPTH_CORE] = "core", [DEPTH_STORE] = "store", [DEPTH_BYTES] = "bytes" };
+    return depths[depth];
+}
+
+const char *menu_policy_name(enum menu_policy policy)
+{
+    static const char *const policies[] = { [MENU_EQUAL] = "equal", [MENU_PRIORITIES] = "priorities", [MENU_SLOTS] = "slots" };
+    return policies[policy];
+}
+
 void menu_draw(struct menu *m, const struct menu *allowed, struct prng *random)
 {
     *m = *allowed;

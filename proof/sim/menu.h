@@ -82,6 +82,8 @@ void menu_draw(struct menu *m, const struct menu *allowed, struct prng *random);
 /* Parses "all" or a comma separated list; "-name" removes a fault. Returns 0, or -1 for an unknown name. */
 int menu_parse(struct menu *m, const char *text);
 const char *menu_item_name(enum menu_item item);
+const char *menu_depth_name(enum menu_depth depth);
+const char *menu_policy_name(enum menu_policy policy);
 /* Draws settings that pass the check: one of a few usual sets, or sometimes unusual ones, with a lease of up to a day. shared: for an
  * object that has other groups in it. */
 struct election_settings menu_settings(struct prng *random, bool shared);

@@ -28,12 +28,10 @@ bool replay_depth(const char *name, struct menu *menu)
     return false;
 }
 
-static const char *const policies[] = { [MENU_EQUAL] = "equal", [MENU_PRIORITIES] = "priorities", [MENU_SLOTS] = "slots" };
-
 bool replay_policy(const char *name, struct menu *menu)
 {
-    for (size_t i = 0; i < sizeof policies / sizeof *policies; i++)
-        if (strcmp(name, policies[i]) == 0) {
+    for (int i = MENU_EQUAL; i <= MENU_SLOTS; i++)
+        if (strcmp(name, menu_policy_name((enum menu_policy)i)) == 0) {
             menu->policy = (enum menu_policy)i;
             return true;
         }
@@ -133,13 +131,12 @@ int replay_read(const char *path, struct replay *ret)
 
 void replay_write(FILE *to, const struct replay *r, const char *why)
 {
-    static const char *const depths[] = { "core", "store", "bytes" };
     const char *comma = "";
-    fprintf(to, "# %s\nseed %llu\ndepth %s\n", why, (unsigned long long)r->seed, depths[r->menu.depth]);
+    fprintf(to, "# %s\nseed %llu\ndepth %s\n", why, (unsigned long long)r->seed, menu_depth_name(r->menu.depth));
     if (r->menu.depth == DEPTH_BYTES)
         fprintf(to, "lock %s\n", r->menu.lock == MENU_LOCK_LEASE ? "lease" : "configmap");
     if (r->menu.policy)
-        fprintf(to, "policy %s\n", policies[r->menu.policy]);
+        fprintf(to, "policy %s\n", menu_policy_name(r->menu.policy));
     if (r->menu.shared)
         fputs("shared yes\n", to);
     if (r->menu.authors)

@@ -2,6 +2,9 @@
 
 #include <stdio.h>
 
+#define STAMP_SHOWN INT64_C(1000000000000)
+enum { AUTHOR_SHOWN = 1000 };
+
 static const char *purpose_name(enum election_purpose purpose)
 {
     static const char *const names[] = { "acquires", "renews", "releases" };
@@ -19,24 +22,33 @@ static void say_record(const struct record *r)
                (unsigned long long)r->mark.token, r->mark.released ? ", released" : "");
 }
 
+/* Timestamps and authors are only compared, so their last digits suffice. */
+static void say_state(const struct fact *f)
+{
+    say_record(f->after);
+    if (f->after->kind != RECORD_ABSENT)
+        printf(", time %lld, author %llu, uid %.8s", (long long)(f->after->renew_us % STAMP_SHOWN),
+               (unsigned long long)(f->version.author % AUTHOR_SHOWN), f->version.uid);
+}
+
 static void say_lock(const struct fact *f)
 {
     switch (f->kind) {
     case FACT_RECEIVED:
         printf("is shown rv=%llu:", (unsigned long long)f->version.resource_version);
-        say_record(f->after);
+        say_state(f);
         break;
     case FACT_APPLIED:
         printf("%s%s rv=%llu (decided at %.6f):", purpose_name(f->purpose), f->write == ELECTION_WRITE_CREATE ? " by creating it" : "",
                (unsigned long long)f->version.resource_version, (double)f->sent / 1e9);
-        say_record(f->after);
+        say_state(f);
         break;
     case FACT_ANSWERED:
         printf("has rv=%llu acknowledged", (unsigned long long)f->version.resource_version);
         break;
     default:
         printf("an operator %s, rv=%llu:", f->note, (unsigned long long)f->version.resource_version);
-        say_record(f->after);
+        say_state(f);
         break;
     }
 }
