@@ -20,8 +20,8 @@ void bytes_request(const struct world *w, int group, enum store_verb verb, struc
 const json_t *bytes_object(const struct world *w, int group);
 /* Whether `object` is the lock of the group. A missing object (NULL) counts as the lock of every group. */
 bool bytes_concerns(const struct world *w, int group, const json_t *object);
-/* Reports that a process has received the object, which it requested at `asked_at`. */
-void bytes_report_received(struct world *w, const struct transport_call *call, const json_t *object, int64_t asked_at);
+/* Reports that a process has received the object. `follows`: its watch says that this version has replaced the last one. */
+void bytes_report_received(struct world *w, const struct transport_call *call, const json_t *object, bool follows);
 /* Applies a write of a process, and reports it to each group that it changed. Fills *ret as the store did. */
 void bytes_apply(struct world *w, const struct transport_call *call, const struct store_request *request, struct store_answer *ret);
 /* Reports an operator's edit of the lock of `group` to each group whose record it changed. */

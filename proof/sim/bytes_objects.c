@@ -38,8 +38,9 @@ bool bytes_concerns(const struct world *w, int group, const json_t *object)
     return !object || (name && strcmp(name, bytes_lock_name(w, group)) == 0);
 }
 
-void bytes_report_received(struct world *w, const struct transport_call *call, const json_t *object, int64_t asked_at)
+void bytes_report_received(struct world *w, const struct transport_call *call, const json_t *object, bool follows)
 {
+    int64_t asked_at = call->stream ? w->now : call->sent_at;
     for (int g = 0; g < w->setup.groups; g++) {
         struct record record;
         struct fact fact = { .kind = FACT_RECEIVED, .who = call->who, .sent = asked_at, .after = &record };
@@ -49,6 +50,11 @@ void bytes_report_received(struct world *w, const struct transport_call *call, c
         if (object && object_version(object, &fact.version) < 0)
             continue;
         managers_read_author(object, &fact.version);
+
+        uint64_t *watched = &w->process[call->who].candidacy[g].watched;
+        fact.version.previous = follows ? *watched : 0;
+        if (call->stream)
+            *watched = fact.version.resource_version;
         world_report(w, g, &fact);
     }
 }

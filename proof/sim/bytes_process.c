@@ -139,6 +139,7 @@ static void handle_event(struct world *w, int who, int g, const struct leasehold
     case LEASEHOLD_EVENT_STOPPED_LEADING:
         fact.kind = FACT_STOPPED;
         world_report(w, g, &fact);
+        process_withdraws(w, who);
         break;
     case LEASEHOLD_EVENT_CLOSED:
         s->closed = true;
@@ -168,6 +169,10 @@ static void run(struct process *p)
     service_run(p->service);
     p->dispatching--;
     mutex_unlock(p->service->mutex);
+
+    const leasehold_group *first = p->candidacy[0].handle;
+    if (first && election_seat(&first->election) != election_nonce(&first->election))
+        process_withdraws(p->world, (int)(p - p->world->process));
 }
 
 static bool all_closed(const struct world *w, const struct process *p)
@@ -238,7 +243,7 @@ static void report_answer(struct world *w, const struct transport_call *c, const
     if (c->aside && w->menu.outlive)
         return;
     if (!c->stream && (object || missing))
-        bytes_report_received(w, c, object ? reply->lock.object : NULL, c->sent_at);
+        bytes_report_received(w, c, object ? reply->lock.object : NULL, false);
     if (!c->write || (!object && reply->lock.code != CONFLICT))
         return;
     if (object) {
@@ -362,7 +367,7 @@ static void arrive(struct world *w, uint32_t slot)
         return;
     }
     if (parcel->data && (parcel->kind == STORE_ADDED || parcel->kind == STORE_MODIFIED))
-        bytes_report_received(w, c, reply->lock.object, w->now);
+        bytes_report_received(w, c, reply->lock.object, parcel->kind == STORE_MODIFIED);
     if (!parcel->data && !parcel->opens)
         report_answer(w, c, reply, reply->outcome == TRANSPORT_ANSWERED && (reply->lock.code == 200 || reply->lock.code == 201));
     if (p->elector != ELECTOR_OURS) {

@@ -41,23 +41,27 @@ enum check_name {
 /* What the checkers remember of one process. */
 struct ledger_entry {
     bool used;
-    bool foreign; /* an elector of another project: its violations are only counted */
-    bool adrift;  /* the rates of its clocks are off by more than rho */
+    bool foreign;   /* an elector of another project: its violations are only counted */
+    bool by_stamps; /* such an elector that compares timestamps with its wall clock, and all wall clocks agree */
+    bool adrift;    /* the rates of its clocks are off by more than rho */
     bool gone;
-    uint64_t successors;                 /* a bit for each process that has its local lock; then a late write of it protects no work */
-    bool holding;                        /* its last applied write was not a release, and its lease may still be valid */
-    bool altered;                        /* an operator changed the lock after its last applied write */
-    enum limit displaced;                /* since that write, another candidate has taken the lock too early: the excuse of the first one */
+    bool withdrawn;       /* it has given up a seat or a term, or ends: candidates may learn that they need not wait for its long lease */
+    uint64_t successors;  /* a bit for each process that has its local lock; then a late write of it protects no work */
+    bool holding;         /* its last applied write was not a release, and its lease may still be valid */
+    bool altered;         /* an operator changed the lock after its last applied write */
+    enum limit displaced; /* since that write, another candidate has taken the lock too early: the excuse of the first one */
     uint8_t taken_by[SIM_PROCESSES_MAX]; /* enum limit: the excuse of each one */
     uint64_t nonce;                      /* in the mark of its last write */
     int64_t told_at;                     /* when it first learned, after its last write, that the lock is gone or has another holder */
     uint64_t worked_term;                /* the last term in which it worked */
-    bool unaware;                        /* when that work started, it had not yet learned that the lock is gone or has another holder */
+    bool started_unaware; /* when it decided on its last term, it had not yet learned that the lock is gone or has another holder */
+    bool unaware;         /* the same for the start of its last work */
     char identity[LEASEHOLD_IDENTITY_MAX + 1];
     int64_t lease_ns, renew_ns, retry_ns;
     int32_t rate_error_ppm;
     struct witness witness;
-    struct record_version first_received;
+    int64_t first_received_at; /* of the first record that it has received */
+    uint64_t first_author;
     struct testimony writes[CHECK_WRITES]; /* a ring of its last ones */
     uint32_t write_count;
     int64_t long_lease_ns;           /* in its last applied write, if that names heirs; else 0 */

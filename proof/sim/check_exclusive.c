@@ -57,8 +57,15 @@ static void overlap(struct judge *j, const struct fact *f, const struct live_wor
                          new->identity, f->who, (double)(ledger_valid_until(old) - f->at) / 1e9, old->identity, other->who);
 }
 
+static bool is_unaware(const struct ledger_entry *l, int64_t at)
+{
+    return l->told_at <= l->applied_at || at - l->told_at < START_NS;
+}
+
 void check_exclusive(struct judge *j, const struct fact *f)
 {
+    if (f->kind == FACT_STARTED)
+        j->ledger[f->who].started_unaware = is_unaware(&j->ledger[f->who], f->decided);
     if (f->kind == FACT_STOPPED)
         for (int i = 0; i < j->work_count; i++)
             if (j->work[i].who == f->who && j->work[i].term == f->term)
@@ -69,8 +76,10 @@ void check_exclusive(struct judge *j, const struct fact *f)
     if (f->kind != FACT_WORK_BEGINS)
         return;
     struct ledger_entry *l = &j->ledger[f->who];
+    /* A worker can be slow to start. Its term may go on after an edit, while the leader tries to write its record again. */
+    bool starts_late = l->started_unaware && j->leads[f->who];
     if (l->worked_term != f->term) /* in the same term, the work continues after its machine slept */
-        l->unaware = l->told_at <= l->applied_at || f->at - l->told_at < START_NS;
+        l->unaware = is_unaware(l, f->at) || starts_late;
     l->worked_term = f->term;
     for (int i = 0; i < j->work_count; i++)
         overlap(j, f, &j->work[i]);

@@ -72,8 +72,13 @@ static bool one_must_lead(const struct judge *j, uint64_t candidates)
 static enum gap_exception exception_by(const struct judge *j, int member)
 {
     const struct gap_process *p = &j->gap.process[member];
+    if (lives(j, member) && !is_overdue(j, member))
+        return GAP_CUT_OFF;
+
+    /* To a leader that has missed the answer to its last write, only the author shows that this record is no backup. */
+    bool is_leader = j->ledger[member].witness.nonce == j->gap.mark.nonce;
     if (lives(j, member))
-        return is_overdue(j, member) ? GAP_NONE : GAP_CUT_OFF;
+        return is_leader && !j->gap.version.author ? GAP_NO_AUTHORS : GAP_NONE;
 
     bool is_known = p->could_write, is_at_server = p->could_write;
     for (int i = 0; i < SIM_PROCESSES_MAX; i++)

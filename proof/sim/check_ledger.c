@@ -42,12 +42,13 @@ static void begin(struct judge *j, const struct fact *f)
     memset(l, 0, sizeof *l);
     l->used = true;
     l->foreign = f->foreign;
+    l->by_stamps = f->flag;
     l->lease_ns = f->lease_ns;
     l->renew_ns = f->renew_ns;
     l->retry_ns = f->retry_ns;
     l->began_at = f->at;
     l->rate_error_ppm = f->rate_error_ppm;
-    l->witness = (struct witness){ .lease_ns = f->lease_ns, .rate_error_ppm = f->rate_error_ppm, .shared = j->shared };
+    l->witness = (struct witness){ .lease_ns = f->lease_ns, .shared = j->shared };
     strncpy(l->identity, f->identity, sizeof l->identity - 1);
     if (l->foreign)
         inherit(j, l);
@@ -83,6 +84,23 @@ static bool is_of(const struct ledger_entry *l, const struct record *r)
     return r->kind == RECORD_HELD && r->mark.nonce == l->nonce && strcmp(r->holder, l->identity) == 0;
 }
 
+static void note_withdrawals(const struct judge *j, struct witness *w)
+{
+    const struct record_mark *mark = &w->record.mark;
+    if (!mark->heir[0] || !record_has_marked_holder(&w->record))
+        return;
+    for (const struct ledger_entry *l = j->ledger; l < j->ledger + SIM_PROCESSES_MAX && l->used; l++)
+        if (l->withdrawn && (l->witness.nonce == mark->nonce || witness_is_heir(&l->witness, mark)))
+            witness_withdrawn(w);
+}
+
+static void withdraw(struct judge *j, struct ledger_entry *l)
+{
+    l->withdrawn = true;
+    for (int i = 0; i < SIM_PROCESSES_MAX; i++)
+        note_withdrawals(j, &j->ledger[i].witness);
+}
+
 static void received(struct judge *j, const struct fact *f)
 {
     struct ledger_entry *reader = &j->ledger[f->who];
@@ -94,9 +112,12 @@ static void received(struct judge *j, const struct fact *f)
         reader->told_at = f->at;
     if (shown && shown == reader->witness.newest && f->sent < f->at) /* a read shows that the conflict was with a known version */
         reader->witness.had_conflict = false;
-    if (!reader->witness.knows)
-        reader->first_received = f->version;
+    if (!reader->witness.knows) {
+        reader->first_received_at = f->at;
+        reader->first_author = f->version.author;
+    }
     witness_receive(&reader->witness, f->sent, f->at, f->after, &f->version);
+    note_withdrawals(j, &reader->witness);
 }
 
 void ledger_fact(struct judge *j, const struct fact *f)
@@ -112,6 +133,7 @@ void ledger_fact(struct judge *j, const struct fact *f)
         break;
     case FACT_JOINED:
         l->witness.nonce = f->nonce;
+        l->witness.rate_error_ppm = f->rate_error_ppm;
         l->witness.outlives = f->flag;
         break;
     case FACT_ADRIFT:
@@ -119,6 +141,10 @@ void ledger_fact(struct judge *j, const struct fact *f)
         break;
     case FACT_GONE:
         l->gone = true;
+        withdraw(j, l);
+        break;
+    case FACT_WITHDRAWS:
+        withdraw(j, l);
         break;
     case FACT_SUCCEEDS:
         j->ledger[f->other].holding = false;

@@ -17,10 +17,36 @@ static bool is_expired(const struct ledger_entry *holder, const struct fact *f)
     return f->sent + CHECK_SLACK_NS >= ledger_reserved_until(holder);
 }
 
+/* Other electors may count from the timestamp in the record, so from the holder's decision to write it. */
+static bool is_over_for(const struct ledger_entry *writer, const struct ledger_entry *holder, const struct fact *f)
+{
+    bool counts_from_stamp = writer->foreign && !holder->foreign && !holder->adrift;
+    if (counts_from_stamp && f->sent + CHECK_SLACK_NS >= ledger_valid_until(holder))
+        return true;
+    return is_expired(holder, f) && f->at >= holder->promised_until;
+}
+
+/* Returns true when an elector of another project has waited as long as its rule asks: for the duration in the record, or for its own lease
+ * from a true timestamp. If that was too short, the holder has written a wrong record. */
+static bool keeps_its_rule(const struct ledger_entry *writer, const struct ledger_entry *holder, const struct fact *f)
+{
+    if (writer->by_stamps && writer->lease_ns >= holder->lease_ns)
+        return true;
+    return f->sent + CHECK_SLACK_NS >= holder->applied_at + witness_shortest(f->before->duration_ms * NS_PER_MS, writer->rate_error_ppm);
+}
+
+static enum limit excuse_foreign(const struct ledger_entry *writer, const struct ledger_entry *holder, const struct fact *f)
+{
+    bool replaces_our_record = !holder->foreign && !holder->altered && !holder->displaced;
+    if (!replaces_our_record || !keeps_its_rule(writer, holder, f))
+        return LIMIT_OTHER_ELECTOR;
+    return writer->adrift || holder->adrift ? LIMIT_WRONG_CLOCK : LIMIT_NONE;
+}
+
 static enum limit excuse(const struct ledger_entry *writer, const struct ledger_entry *holder, const struct fact *f)
 {
     if (writer->foreign)
-        return LIMIT_OTHER_ELECTOR;
+        return excuse_foreign(writer, holder, f);
     if (writer->adrift || (holder->adrift && is_expired(holder, f)))
         return LIMIT_WRONG_CLOCK;
     if (!holder->altered && !holder->displaced)
@@ -37,27 +63,12 @@ static enum limit excuse(const struct ledger_entry *writer, const struct ledger_
 /* To a new process, the record of its predecessor in the local lock is a release, unless the author shows that it was restored. */
 static bool follows_predecessor(const struct judge *j, const struct fact *f)
 {
-    const struct record_version *first = &j->ledger[f->who].first_received;
-    if (first->author > RECORD_BY_LEASEHOLD || !record_version_equal(first, &f->base))
+    const struct ledger_entry *writer = &j->ledger[f->who];
+    bool is_first_record = testimony_of(writer, f->sent).changed_at == writer->first_received_at;
+    if (writer->first_author > RECORD_BY_LEASEHOLD || !is_first_record)
         return false;
     for (int i = 0; i < SIM_PROCESSES_MAX; i++)
         if (j->ledger[i].successors >> f->who & 1 && record_is_held_by(f->before, j->ledger[i].witness.nonce))
-            return true;
-    return false;
-}
-
-/* A backup with its authors asks a new process only for the short lease if its leader or one of its heirs has ended. */
-static bool follows_withdrawal(const struct judge *j, const struct fact *f)
-{
-    const struct ledger_entry *writer = &j->ledger[f->who];
-    const struct record_mark *mark = &f->before->mark;
-    bool sees_no_edit = writer->witness.version.author == RECORD_BY_LEASEHOLD && !writer->witness.edited_until;
-    int64_t free_at = writer->witness.changed_at + witness_shortest(mark->heir_lease_ms * NS_PER_MS, writer->rate_error_ppm);
-    if (!mark->heir[0] || !sees_no_edit || f->sent + CHECK_SLACK_NS < free_at)
-        return false;
-
-    for (const struct ledger_entry *l = j->ledger; l < j->ledger + SIM_PROCESSES_MAX; l++)
-        if (l->gone && (l->witness.nonce == mark->nonce || witness_is_heir(&l->witness, mark)))
             return true;
     return false;
 }
@@ -73,18 +84,17 @@ void check_replace(struct judge *j, const struct fact *f)
         bool is_judged = holder->taken_by[f->who] && continues;
         if (i == f->who || !holder->holding || is_judged)
             continue;
-        if (is_expired(holder, f) && f->at >= holder->promised_until) {
+        if (is_over_for(writer, holder, f)) {
             holder->holding = false; /* no later write can violate this lease */
             continue;
         }
         enum limit limit = excuse(writer, holder, f);
         if (!limit && holder->altered && follows_predecessor(j, f))
             limit = LIMIT_NEWCOMER;
-        if (!limit && holder->altered && follows_withdrawal(j, f))
-            limit = LIMIT_UNINFORMED_HEIRS;
         if (!limit) {
             double early_s = (double)(time_max(ledger_reserved_until(holder), holder->promised_until) - f->sent) / 1e9;
-            check_fail(j, CHECK_REPLACE, f->who, "%s (process %d) decided to write %.6f s before the record of %s (process %d)%s was over",
+            int charged = writer->foreign ? i : f->who;
+            check_fail(j, CHECK_REPLACE, charged, "%s (process %d) decided to write %.6f s before the record of %s (process %d)%s was over",
                        writer->identity, f->who, early_s, holder->identity, i, holder->altered ? ", which an operator touched," : "");
             continue;
         }

@@ -26,8 +26,10 @@ void core_withdrawals_step(struct world *w, int who)
 {
     struct candidate *c = &w->process[who].candidate;
     withdrawals_add(&c->withdrawn, &w->lock.record, c->update.withdrawn);
-    if (c->update.withdrawn)
+    if (c->update.withdrawn) {
         c->last_withdrawn = c->update.withdrawn;
+        process_withdraws(w, who);
+    }
     if (!w->menu.rollouts || !c->update.closed)
         return;
 

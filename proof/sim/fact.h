@@ -9,8 +9,8 @@
 enum { SIM_PROCESSES_MAX = 64, SIM_NOBODY = -1 }; /* SIM_NOBODY: not a process, but an operator or the world */
 
 enum fact_kind {
-    FACT_PROCESS = 0, /* process `who` starts: identity, lease_ns, renew_ns, retry_ns, rate_error_ppm, foreign */
-    FACT_JOINED,      /* the election of our process `who` has this nonce; flag: it has the option outlive */
+    FACT_PROCESS = 0, /* process `who` starts: identity, lease_ns, renew_ns, retry_ns, rate_error_ppm, foreign; flag: by_stamps */
+    FACT_JOINED,      /* the election of our process `who` has this nonce and rate_error_ppm; flag: it has the option outlive */
     FACT_GONE,        /* process `who` has crashed or closed */
     FACT_RECEIVED,    /* `who` received the record `after` at `version`, as the answer to a read sent at `sent`, or from its watch */
     FACT_SENT,        /* `who` sent a request, decided at `sent`; write: its kind, NONE for a read */
@@ -23,6 +23,7 @@ enum fact_kind {
     FACT_RESUMED,     /* the lease is renewed, and the frozen work of the term continues: the same fields */
     FACT_EXTENDED,    /* the term was extended: the same fields; flag: the published term was already over when this was decided */
     FACT_PROMISED,    /* `who` has promised to the leader `nonce`; flag: the service, not the simulator, notices a silent watch */
+    FACT_WITHDRAWS,   /* `who` has given up a seat as an heir or a term, or was asked to end */
     FACT_STOP,        /* stop_work: reason; flag: kill_work */
     FACT_STOPPED,     /* stopped_leading */
     FACT_TOLD,        /* the service reported an event, made at `decided`; identity: the new leader ("" for none), NULL for other events */

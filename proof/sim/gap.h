@@ -8,7 +8,7 @@
 enum gap_exception {
     GAP_NONE = 0,
     GAP_CUT_OFF,    /* it is frozen or cannot reach the server, or so are all candidates that can know of its end */
-    GAP_NO_AUTHORS, /* it has ended, but the server does not say who wrote the record */
+    GAP_NO_AUTHORS, /* it has ended or is the leader, but the server does not say who wrote the record */
     GAP_UNHEARD,    /* it has ended while it could not reach the server, and no candidate lives that can know this */
     GAP_DESTROYED,  /* it was killed, and no process has taken its local lock */
     GAP_EDITED,     /* an operator has changed the record, and none of the three has seen this and can lead */

@@ -15,6 +15,7 @@ static void join(struct world *w, int who, int group)
     bool ours = p->elector == ELECTOR_OURS;
     /* Electors of Camel may take the lock earlier, by their clocks: our work must have ended by then. */
     int64_t lease_ns = s->lease_duration_ns - (w->setup.camel && ours ? SIM_SKEW : 0);
+    bool has_true_wall = p->elector == ELECTOR_CAMEL || (p->elector == ELECTOR_FABRIC8 && !w->menu.has[MENU_CLOCK]);
     p->candidacy[group].campaigns = true;
     world_report(w, group,
                  &(struct fact){ .kind = FACT_PROCESS,
@@ -24,7 +25,8 @@ static void join(struct world *w, int who, int group)
                                  .renew_ns = s->renew_interval_ns,
                                  .retry_ns = s->retry_period_ns,
                                  .rate_error_ppm = w->setup.camel ? 0 : s->rate_error_ppm,
-                                 .foreign = !ours });
+                                 .foreign = !ours,
+                                 .flag = has_true_wall });
     if (w->node[p->node].adrift)
         world_report(w, group, &(struct fact){ .kind = FACT_ADRIFT, .who = who });
 }
@@ -32,7 +34,12 @@ static void join(struct world *w, int who, int group)
 void process_joined(struct world *w, int who, int group, const struct election *e)
 {
     w->longest_wait_ns = time_max(w->longest_wait_ns, e->settings.outlive_ns);
-    world_report(w, group, &(struct fact){ .kind = FACT_JOINED, .who = who, .nonce = e->nonce, .flag = e->settings.outlive_ns > 0 });
+    world_report(w, group,
+                 &(struct fact){ .kind = FACT_JOINED,
+                                 .who = who,
+                                 .nonce = e->nonce,
+                                 .rate_error_ppm = e->settings.rate_error_ppm,
+                                 .flag = e->settings.outlive_ns > 0 });
 }
 
 int process_begin(struct world *w, int node, const char *name, unsigned groups, enum elector elector)
@@ -134,10 +141,19 @@ void process_report_hindered(struct world *w)
     }
 }
 
+void process_withdraws(struct world *w, int who)
+{
+    bool has_withdrawals = w->menu.rollouts || (w->menu.outlive && w->setup.depth == DEPTH_BYTES);
+    if (has_withdrawals && !w->group[0].judge.ledger[who].withdrawn)
+        world_report(w, 0, &(struct fact){ .kind = FACT_WITHDRAWS, .who = who });
+}
+
 void process_resign(struct world *w, int who, int group, bool close, int64_t hold_off)
 {
     world_report_pod(w, close ? FACT_CLOSES : FACT_HINDERED, who, hold_off);
     process_report_hindered(w);
+    if (close)
+        process_withdraws(w, who);
     w->driver->resign(w, who, group, close, hold_off);
 }
 

@@ -106,6 +106,9 @@ static void say(const struct fact *f, int node)
     case FACT_SUCCEEDS:
         printf("has the local lock of #%d", f->other);
         break;
+    case FACT_WITHDRAWS:
+        printf("withdraws");
+        break;
     case FACT_CLOSES:
         printf("begins to close");
         break;

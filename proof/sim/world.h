@@ -141,6 +141,7 @@ struct candidacy {
     struct work work[SIM_WORKS_MAX];
     leasehold_group *handle; /* only with --depth bytes */
     uint64_t term;           /* the last one that the service reported */
+    uint64_t watched;        /* the last version that a watch of the service has shown */
     bool closed;
 };
 
@@ -440,6 +441,8 @@ void process_joined(struct world *w, int who, int group, const struct election *
 void process_take_local_lock(struct world *w, int who, uint64_t ret[ELECTION_PREDECESSORS_MAX]);
 /* Reports each process that a lasting fault keeps from the server at present. */
 void process_report_hindered(struct world *w);
+/* Reports the first withdrawal of one of our processes. */
+void process_withdraws(struct world *w, int who);
 /* Asks one of our processes to resign, or with `close` to leave the election. */
 void process_resign(struct world *w, int who, int group, bool close, int64_t hold_off);
 unsigned process_groups(const struct world *w, int who);

@@ -40,6 +40,8 @@ struct testimony {
 
 /* The candidate has received the record at `now`. `asked_at`: when it sent the request, or `now` for an event of a watch. */
 void witness_receive(struct witness *w, int64_t asked_at, int64_t now, const struct record *r, const struct record_version *version);
+/* The leader or an heir in the newest record has withdrawn, and the candidate may know it. Then the long lease is no reason to wait. */
+void witness_withdrawn(struct witness *w);
 struct testimony witness_testify(const struct witness *w, int64_t now);
 /* The true time in which a clock that is fast by the rate error advances by `span_ns`. */
 int64_t witness_shortest(int64_t span_ns, int32_t rate_error_ppm);

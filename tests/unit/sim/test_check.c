@@ -25,7 +25,7 @@ static void tell(double at, struct fact f)
 static void process(int who, const char *name)
 {
     tell(0, (struct fact){ .kind = FACT_PROCESS, .who = who, .identity = name, .lease_ns = SECONDS(15), .rate_error_ppm = 10000 });
-    tell(0, (struct fact){ .kind = FACT_JOINED, .who = who, .nonce = 0xa + (uint64_t)who });
+    tell(0, (struct fact){ .kind = FACT_JOINED, .who = who, .nonce = 0xa + (uint64_t)who, .rate_error_ppm = 10000 });
 }
 
 static int setup(void **state)
@@ -813,6 +813,132 @@ static void mistakes_of_a_foreign_elector_are_only_counted(void **state)
     assert_int_equal(judge.counts.excused[LIMIT_OTHER_ELECTOR], 1);
 }
 
+/* ---- other electors ---- */
+
+enum { OTHER = 2 };
+
+/* A holds the lock for 15 s from 0.1 s on, and its record says `recorded_ms`. */
+static void other_elector_takes_it(double at, int64_t recorded_ms, struct fact elector)
+{
+    elector.kind = FACT_PROCESS;
+    elector.who = OTHER;
+    elector.identity = "other";
+    elector.foreign = true;
+    tell(0, elector);
+    writes(0, 0.1, A, ELECTION_ACQUIRE);
+    lock.duration_ms = recorded_ms;
+    writes(at, at + 0.1, OTHER, ELECTION_ACQUIRE);
+}
+
+static void an_elector_that_does_not_wait_for_the_record_is_excused(void **state)
+{
+    (void)state;
+    other_elector_takes_it(8, 15000, (struct fact){ .lease_ns = SECONDS(15) });
+    assert_sound();
+    assert_int_equal(judge.counts.excused[LIMIT_OTHER_ELECTOR], 1);
+}
+
+static void an_elector_that_waits_for_the_record_is_no_excuse(void **state)
+{
+    (void)state;
+    other_elector_takes_it(8, 7500, (struct fact){ .lease_ns = SECONDS(15) });
+    assert_broken(CHECK_REPLACE);
+}
+
+static void an_elector_that_reads_true_stamps_is_no_excuse(void **state)
+{
+    (void)state;
+    other_elector_takes_it(8, 15000, (struct fact){ .lease_ns = SECONDS(15), .flag = true });
+    assert_broken(CHECK_REPLACE);
+}
+
+static void an_elector_that_counts_a_shorter_lease_of_its_own_is_excused(void **state)
+{
+    (void)state;
+    other_elector_takes_it(8, 15000, (struct fact){ .lease_ns = SECONDS(7), .flag = true });
+    assert_sound();
+    assert_int_equal(judge.counts.excused[LIMIT_OTHER_ELECTOR], 1);
+}
+
+/* ---- a worker that starts late ---- */
+
+static void a_newcomer_meets_a_late_worker(bool term_goes_on)
+{
+    writes(0, 0.1, A, ELECTION_ACQUIRE);
+    starts(0.2, A, 1, revision, 14);
+    operator_leaves(1, (struct record){ .kind = RECORD_EMPTIED });
+    sees(1.1, A);
+    if (!term_goes_on)
+        tell(1.1, (struct fact){ .kind = FACT_STOP, .who = A, .term = 1, .reason = ELECTION_REASON_LOST });
+    works(2, A, 1, true);
+    sees(2.1, B);
+    writes(2.1, 2.2, B, ELECTION_ACQUIRE);
+    works(2.3, B, 1, true);
+}
+
+static void a_late_worker_of_a_running_term_is_excused(void **state)
+{
+    (void)state;
+    a_newcomer_meets_a_late_worker(true);
+    assert_sound();
+    assert_int_equal(judge.counts.overlaps[LIMIT_NEWCOMER], 1);
+}
+
+static void a_late_worker_of_a_lost_term_is_seen(void **state)
+{
+    (void)state;
+    a_newcomer_meets_a_late_worker(false);
+    assert_broken(CHECK_EXCLUSIVE);
+}
+
+/* ---- the witness and the long lease ---- */
+
+enum { BY_OPERATOR = RECORD_WITHOUT_TIME + 1 };
+
+static struct record with_heirs(int64_t stamp)
+{
+    struct record r = held("a", stamp);
+    r.duration_ms = r.mark.duration_ms = 3600000;
+    r.mark.heir_lease_ms = 15000;
+    r.mark.heir[0] = 0x10000;
+    return r;
+}
+
+/* A candidate that is no heir, and has received a record with the long lease as version 10, at 0 s. */
+static struct witness standby(uint64_t author)
+{
+    struct witness w = { .nonce = 0x20000, .lease_ns = SECONDS(15), .outlives = true };
+    struct record r = with_heirs(1000);
+    witness_receive(&w, 0, 0, &r, &(struct record_version){ .resource_version = 10, .author = author });
+    return w;
+}
+
+static int64_t free_after_a_restore(uint64_t previous)
+{
+    struct witness w = standby(RECORD_BY_LEASEHOLD);
+    struct record older = with_heirs(500);
+    struct record_version version = { .resource_version = 12, .author = BY_OPERATOR, .previous = previous };
+    witness_receive(&w, SECONDS(100), SECONDS(100), &older, &version);
+    return witness_testify(&w, SECONDS(100)).free_at;
+}
+
+static void the_long_lease_begins_again_only_after_a_missed_version(void **state)
+{
+    (void)state;
+    assert_int_equal(free_after_a_restore(10), SECONDS(3600));
+    assert_int_equal(free_after_a_restore(11), SECONDS(3700));
+}
+
+static void a_withdrawal_ends_the_long_lease_unless_it_was_restored(void **state)
+{
+    (void)state;
+    struct witness renewed = standby(RECORD_BY_LEASEHOLD), restored = standby(BY_OPERATOR);
+    witness_withdrawn(&renewed);
+    witness_withdrawn(&restored);
+    assert_int_equal(witness_testify(&renewed, 0).free_at, SECONDS(15));
+    assert_int_equal(witness_testify(&restored, 0).free_at, SECONDS(3600));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -872,6 +998,14 @@ int main(void)
         cmocka_unit_test_setup(the_excuse_of_a_newcomer_is_none_for_the_next_writer, setup),
         cmocka_unit_test_setup(the_wrong_clock_of_a_third_process_excuses_nothing, setup),
         cmocka_unit_test_setup(a_promise_after_a_received_edit_is_seen, setup),
+        cmocka_unit_test_setup(an_elector_that_does_not_wait_for_the_record_is_excused, setup),
+        cmocka_unit_test_setup(an_elector_that_waits_for_the_record_is_no_excuse, setup),
+        cmocka_unit_test_setup(an_elector_that_reads_true_stamps_is_no_excuse, setup),
+        cmocka_unit_test_setup(an_elector_that_counts_a_shorter_lease_of_its_own_is_excused, setup),
+        cmocka_unit_test_setup(a_late_worker_of_a_running_term_is_excused, setup),
+        cmocka_unit_test_setup(a_late_worker_of_a_lost_term_is_seen, setup),
+        cmocka_unit_test_setup(the_long_lease_begins_again_only_after_a_missed_version, setup),
+        cmocka_unit_test_setup(a_withdrawal_ends_the_long_lease_unless_it_was_restored, setup),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
