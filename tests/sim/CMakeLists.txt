@@ -30,6 +30,7 @@ add_test(NAME sim/swarm_rollouts COMMAND leasehold-sim --seed 90000 --runs ${run
 add_test(NAME sim/swarm_service_rollouts COMMAND leasehold-sim --seed 90000 --runs ${runs_service} --depth service --span 60 --rollouts)
 # The only heir is killed, and the leader exits while its release hangs.
 add_test(NAME sim/swarm_failed_release COMMAND leasehold-sim --seed 2018948 --runs 1 --depth bytes --span 60 --rollouts)
+add_test(NAME sim/swarm_hard_seeds COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/hard_seeds.sh ${sim} ${CMAKE_CURRENT_SOURCE_DIR}/hard_seeds.txt)
 # An hour for each run.
 add_test(NAME sim/swarm_strained COMMAND leasehold-sim --seed 60000 --runs ${share}0 --depth core --authors --strained --span 3600)
 add_test(NAME sim/determinism COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/same_twice.sh ${sim})
@@ -53,7 +54,7 @@ endif()
 add_test(NAME sim/determinism_service COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/same_twice.sh ${sim} --depth service --span 20)
 set_tests_properties(sim/determinism_service PROPERTIES LABELS sim)
 background_tests(computes ${swarms} sim/determinism_service)
-# On all cores and at all depths for a little while, as `make sim` does for as long as one likes.
+# On all cores and with all combinations of switches for a little while, as `make sim` does for as long as one likes.
 add_test(NAME sim/all_cores COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/scripts/sim.py ${sim} --time ${share} --seed 7000000)
 set_tests_properties(sim/all_cores PROPERTIES TIMEOUT 120 LABELS sim PROCESSORS 2)
 
