@@ -15,10 +15,11 @@ bool outlive_names(const uint64_t heirs[RECORD_HEIRS_MAX], uint64_t nonce)
 void outlive_mark(struct election *e, enum election_purpose purpose, bool may_apply, struct record *r)
 {
     struct outlive *o = &e->outlive;
+    int64_t long_ns = election_settings_long_lease_ns(&e->settings);
     if (!e->settings.outlive_ns)
         return;
 
-    if (purpose == ELECTION_ACQUIRE)
+    if (purpose == ELECTION_ACQUIRE || !long_ns)
         *o = (struct outlive){ 0 };
     else if (!may_apply)
         memcpy(o->named, o->wanted, sizeof o->named);
@@ -27,7 +28,7 @@ void outlive_mark(struct election *e, enum election_purpose purpose, bool may_ap
     r->mark.heir_lease_ms = r->duration_ms;
     /* Without an heir, everybody waits for the short lease. */
     if (o->named[0])
-        r->duration_ms = r->mark.duration_ms = e->settings.outlive_ns / NS_PER_MS;
+        r->duration_ms = r->mark.duration_ms = long_ns / NS_PER_MS;
 }
 
 void outlive_wait(const struct election *e, const struct record *r, int64_t lease_ns, struct election_wait *ret)

@@ -37,9 +37,23 @@ int64_t election_settings_term_ns(const struct election_settings *s)
     return time_min(failed_ns + s->renew_deadline_ns, election_settings_kill_ns(s) - s->stop_timeout_ns);
 }
 
+int64_t election_settings_outlive_within_ns(const struct election_settings *s, int64_t long_ns)
+{
+    int64_t shrunk_ns = (long_ns - 1) / (PPM + s->rate_error_ppm) * (PPM - s->rate_error_ppm);
+    return (shrunk_ns - s->lease_duration_ns - s->renew_interval_ns) / NS_PER_S * NS_PER_S;
+}
+
+int64_t election_settings_long_lease_ns(const struct election_settings *s)
+{
+    if (!s->long_lease_max_ns || s->outlive_ns <= s->long_lease_max_ns)
+        return s->outlive_ns;
+    return election_settings_outlive_within_ns(s, s->long_lease_max_ns) >= s->lease_duration_ns ? s->long_lease_max_ns : 0;
+}
+
 int64_t election_settings_outlive_ns(const struct election_settings *s)
 {
-    return s->outlive_ns ? (s->outlive_ns - s->judged_lease_ns) / (PPM + s->rate_error_ppm) * (PPM - s->rate_error_ppm) : 0;
+    int64_t long_ns = election_settings_long_lease_ns(s);
+    return long_ns ? (long_ns - s->judged_lease_ns) / (PPM + s->rate_error_ppm) * (PPM - s->rate_error_ppm) : 0;
 }
 
 int64_t election_settings_patience_ns(const struct election_settings *s)

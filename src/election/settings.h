@@ -36,6 +36,8 @@ struct election_settings {
     int32_t known_candidates; /* number of candidates, including this one; 0: unknown, so lost races give an estimate */
     /* How long the work may outlive an outage of the server, from the last renewal; see outlive.h. 0: not longer than a term. */
     int64_t outlive_ns;
+    /* Limits the long lease that we write, in whole seconds. 0: no limit. It shortens no wait: other leaders may have no such limit. */
+    int64_t long_lease_max_ns;
     /* How long to retry a release that also records a result, which other candidates must not miss. 0: it records none. */
     int64_t release_limit_ns;
     bool work_is_killed; /* at kill_at, whatever it does; so the term may last longer than D */
@@ -90,6 +92,13 @@ int64_t election_settings_kill_ns(const struct election_settings *s);
  * is killed in any case, D counts from the first renewal that has failed: it was sent after the renew interval, and has failed after the
  * patience. */
 int64_t election_settings_term_ns(const struct election_settings *s);
+
+/* Returns the long lease that we write: outlive_ns, or long_lease_max_ns if that is shorter. 0: we name no heirs, also if the limit leaves
+ * less than the lease duration for an outage. */
+int64_t election_settings_long_lease_ns(const struct election_settings *s);
+
+/* Returns the longest value of the option outlive, in whole seconds, that needs no longer lease than `long_ns`. It can be negative. */
+int64_t election_settings_outlive_within_ns(const struct election_settings *s, int64_t long_ns);
 
 /* Returns for how long after the last renewal the promises of heirs let a term go on, until its own end is near (outlive.h). 0: they do
  * not. */

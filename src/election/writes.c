@@ -15,7 +15,7 @@ bool writes_is_named(const struct election *e, const struct record *r)
  * other candidates only wait longer. */
 static bool is_intact(const struct election *e, const struct record *r)
 {
-    int64_t duration_ms = (r->mark.heir[0] ? e->settings.outlive_ns : e->settings.lease_duration_ns) / NS_PER_MS;
+    int64_t duration_ms = (r->mark.heir[0] ? election_settings_long_lease_ns(&e->settings) : e->settings.lease_duration_ns) / NS_PER_MS;
     bool is_long_enough = r->duration_ms >= duration_ms && r->mark.duration_ms >= duration_ms;
     bool mark_fits = r->transitions == r->mark.transitions && !r->mark.released;
     return is_long_enough && mark_fits && r->rest == 0;

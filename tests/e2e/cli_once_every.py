@@ -61,6 +61,23 @@ class OnceEvery(Workers):
         row = json.loads(self.leasehold("status", "nightly", "-o", "json", *flags).stdout)
         return [row[f"last_run_{name}"] for name in ("by", "result", "status", "forced")]
 
+    def test_a_shortened_outlive_gets_a_warning(self) -> None:
+        key, options = self.folder / "key", self.folder / "options"
+        key.write_text("0123456789abcdef0123\n")
+        options.write_text("outlive = 1h\n")
+        self.put_lease("nightly", {})
+        job = "--outlive-key-file", str(key), "--rerun", "--force"
+
+        shortened = "--outlive 1h is shortened to 54s, so that the long lease fits into half of --once-every; set --outlive 54s"
+        self.ends(self.machine("a", *job, "--outlive=1h", every="2m"), 0, shortened)
+        self.ends(self.machine("a", *job, "--config", str(options), every="2m"), 0, shortened)
+        self.environment["LEASEHOLD_OUTLIVE"] = "1h"
+        self.ends(self.machine("a", *job, every="2m"), 0, shortened)
+        self.ends(self.machine("a", *job, every="2s"), 0, "--outlive 1h has no effect: the long lease would not fit")
+        self.ends(self.machine("a", *job, "--outlive=54s", every="2m"), 0)
+        self.ends(self.machine("a", *job, every="1d"), 0)
+        self.assertEqual(len(self.runs()), 6)
+
     def test_one_of_three_runs_the_job_and_nobody_gets_mail(self) -> None:
         for tick in (1, 2):
             machines = [self.machine(f"m{i}", job="true") for i in range(3)]

@@ -280,6 +280,7 @@ int run_config_read(const struct arguments *a, struct run_config *ret, char mess
 
     if (ret->supervisor.pause && !prolong_term(ret, message))
         return LEASEHOLD_ERR_OPTION;
+    ret->election.long_lease_max_ns = once_every_long_lease_max_ns(&ret->once_every);
     ret->supervisor.release_timeout_ns = 3 * election_settings_patience_ns(&ret->election);
     return 0;
 }

@@ -14,11 +14,30 @@
 
 enum { RUN_TEXT_SIZE = LEASEHOLD_IDENTITY_MAX + 64 };
 
+static void warn_of_shorter_outlive(const struct run_config *c)
+{
+    const char *wanted = options_value(c->options, SETTING_OUTLIVE);
+    int64_t long_ns = election_settings_long_lease_ns(&c->election);
+    char left[SETTING_DURATION_MAX];
+    if (long_ns == c->election.outlive_ns)
+        return;
+    if (!long_ns) {
+        cli_log("run", "--outlive %s has no effect: the long lease would not fit into half of --once-every; run the job without it",
+                wanted);
+        return;
+    }
+
+    setting_duration_text(election_settings_outlive_within_ns(&c->election, long_ns), left);
+    cli_log("run", "--outlive %s is shortened to %s, so that the long lease fits into half of --once-every; set --outlive %s", wanted, left,
+            left);
+}
+
 void run_once_every_begin(struct run *r)
 {
     if (!r->config.once_every.interval_us)
         return;
 
+    warn_of_shorter_outlive(&r->config);
     r->once_every = r->config.once_every;
     r->once_every.own = (struct once_every_run){ .start_us = now_wall_us(), .result = ONCE_EVERY_RUNNING };
     r->once_every.wake_ns = now_ns() + r->once_every.interval_us * NS_PER_US / 2;

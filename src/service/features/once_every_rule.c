@@ -128,6 +128,12 @@ const struct once_every_note *once_every_write(struct once_every *t, enum electi
     return &t->note;
 }
 
+int64_t once_every_long_lease_max_ns(const struct once_every *t)
+{
+    /* After an outage no heir may be left, so the next start waits for the whole long lease. The other half is for its job. */
+    return t->interval_us / 2 / US_PER_S * NS_PER_S;
+}
+
 int64_t once_every_record_limit_ns(const struct once_every *t, int64_t lease_ns)
 {
     /* With --rerun: about as long as other starts of this tick wait. */

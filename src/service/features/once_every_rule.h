@@ -62,6 +62,9 @@ void once_every_wake(struct once_every *t, int64_t acquired_by_ns);
 const struct once_every_note *once_every_write(struct once_every *t, enum election_purpose purpose, const struct once_every_note *note,
                                                const struct record *record);
 
+/* Returns election_settings.long_lease_max_ns for this job. */
+int64_t once_every_long_lease_max_ns(const struct once_every *t);
+
 /* Returns how long to retry the release that records the end of a complete job. */
 int64_t once_every_record_limit_ns(const struct once_every *t, int64_t lease_ns);
 

@@ -163,6 +163,27 @@ static void the_first_error_is_reported(void **state)
     }
 }
 
+#define JOB "g --once-every=%ds --rerun --outlive-key-file=key --outlive=%ds"
+
+/* The warning of a job recommends this value. */
+static void the_longest_outlive_within_a_lease_is_not_shortened(void **state)
+{
+    (void)state;
+    for (int interval_s = 70; interval_s < 7000; interval_s += 53) {
+        char words[128];
+        snprintf(words, sizeof words, JOB, interval_s, 3600);
+        assert_int_equal(read_words(words), 0);
+        assert_int_equal(election_settings_long_lease_ns(&c.election), interval_s / 2 * NS_PER_S);
+
+        int fits_s = (int)(election_settings_outlive_within_ns(&c.election, interval_s / 2 * NS_PER_S) / NS_PER_S);
+        for (int more_s = 0; more_s < 2; more_s++) {
+            snprintf(words, sizeof words, JOB, interval_s, fits_s + more_s);
+            assert_int_equal(read_words(words), 0);
+            assert_int_equal(election_settings_long_lease_ns(&c.election) < c.election.outlive_ns, more_s);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -171,6 +192,7 @@ int main(void)
         cmocka_unit_test_teardown(one_of_has_a_limit, forget),
         cmocka_unit_test_teardown(pausing_shortens_only_the_stop_timeout_of_the_election, forget),
         cmocka_unit_test_teardown(a_job_has_no_start_time_yet, forget),
+        cmocka_unit_test_teardown(the_longest_outlive_within_a_lease_is_not_shortened, forget),
         cmocka_unit_test_teardown(the_arguments_do_not_change, forget),
         cmocka_unit_test_teardown(files_and_users_need_not_exist, forget),
         cmocka_unit_test_teardown(invalid_durations_leave_what_doctor_needs, forget),

@@ -10,7 +10,9 @@
 #include "base/time_text.h"
 #include "script.h"
 #include "service/group.h"
+#include "service/features/heirs.h"
 #include "service/features/once_every.h"
+#include "wire/heir.h"
 
 #define HOUR_US INT64_C(3600000000)
 #define START_US (1000 * HOUR_US) /* of our process */
@@ -211,6 +213,128 @@ static void test_which_writes_have_our_note(void **state)
     assert_int_equal(once_every_write(&t, ELECTION_RELEASE, &ours, &none)->scheduled.result, ONCE_EVERY_INTERRUPTED);
 }
 
+/* ---- with --rerun and --outlive 1h ---- */
+
+enum { UNLIMITED_S = 3692 }; /* the long lease of --outlive 1h */
+
+static void begin_outliving(int interval_s, int64_t start_us, const char *object)
+{
+    w = script_open_with((const char *const[]){ "outlive", "1h", "outlive-key-file", "/unused/here", "confirm-stop", "no", NULL });
+    tick = (struct once_every){ .own = { .start_us = start_us, .result = ONCE_EVERY_RUNNING },
+                                .interval_us = interval_s * US_PER_S,
+                                .reruns = true };
+    w->now.wall_ns = start_us * 1000;
+    w->s->options->command.once_every = &tick;
+    g = script_group(w, "g", LEASEHOLD_CANDIDATE);
+    struct call *get = script_take(w, "GET", "/leases/g");
+    script_stream_open(w, script_take_watch(w, "watch="));
+    script_answer(w, get, 200, object);
+}
+
+static void hear_promise(void)
+{
+    char text[HEIR_MESSAGE_MAX];
+    struct heir_message m = {
+        .to = election_nonce(&g->election), .from = 0xb0b0000, .identity = "b", .is_able = true, .time = w->now, .echo = w->now
+    };
+    heirs_receive(w->s, "10.0.0.2:1", text, heir_write(&m, text));
+    script_turn(w);
+}
+
+/* Leads beside a start that promises. Returns the lock after the first renewal. */
+static const char *lead(int interval_s)
+{
+    static const char released[] =
+        "{\"apiVersion\":\"coordination.k8s.io/v1\",\"kind\":\"Lease\",\"metadata\":{\"name\":\"g\",\"namespace\":\"default\",\"uid\":"
+        "\"11111111-2222-3333-4444-555555555555\",\"resourceVersion\":\"10\",\"annotations\":{\"leasehold.dev/term\":\"{\\\"holder\\\":"
+        "\\\"b\\\",\\\"transitions\\\":0,\\\"leaseDurationMs\\\":15000,\\\"released\\\":true,\\\"nonce\\\":\\\"000000000000005f\\\"}\"}},"
+        "\"spec\":{\"leaseDurationSeconds\":1}}";
+    static char renewed[2048];
+    begin_outliving(interval_s, START_US, released);
+    struct call *put = script_take(w, "PUT", "/leases/g");
+    script_answer(w, put, 200, script_stored(put, 11));
+    hear_promise();
+    script_advance(w, 3400);
+    put = script_take(w, "PUT", "/leases/g");
+    snprintf(renewed, sizeof renewed, "%s", script_stored(put, 12));
+    script_answer(w, put, 200, renewed);
+    assert_true(election_record_is_ours(&g->election));
+    return renewed;
+}
+
+static int seconds_to_wait(void)
+{
+    return (int)((election_expires_at(&g->election).boot_ns - w->now.boot_ns) / NS_PER_S);
+}
+
+static void test_the_next_start_waits_for_at_most_half_the_interval(void **state)
+{
+    (void)state;
+    static const struct {
+        int interval_s, lease_s;
+    } cases[] = { { 2, 15 }, { 69, 15 }, { 70, 35 }, { 301, 150 }, { 2 * UNLIMITED_S - 1, UNLIMITED_S - 1 }, { 86400, UNLIMITED_S } };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const char *left = lead(cases[i].interval_s);
+        const struct record *r = election_record(&g->election);
+        assert_int_equal(r->duration_ms, cases[i].lease_s * 1000);
+        assert_int_equal(r->mark.duration_ms, r->duration_ms);
+        assert_int_equal(r->mark.heir[0] != 0, cases[i].lease_s > 15);
+        end();
+
+        begin_outliving(cases[i].interval_s, START_US + cases[i].interval_s * US_PER_S, left);
+        assert_int_equal(tick.end, ONCE_EVERY_OPEN);
+        assert_int_equal(seconds_to_wait(), cases[i].lease_s);
+        end();
+    }
+}
+
+static void test_the_job_is_dead_before_its_shorter_lease_expires(void **state)
+{
+    (void)state;
+    lead(120);
+    const struct election *e = &g->election;
+    int64_t expires_ns = election_renewed_at(e).boot_ns + 60 * NS_PER_S;
+    while (w->now.boot_ns < expires_ns && election_is_leading(e, w->now)) { /* no request is answered */
+        hear_promise();
+        script_advance(w, 1000);
+    }
+
+    int64_t stop_ns = election_stop_at(e).boot_ns;
+    assert_in_range(expires_ns - stop_ns, election_settings(e)->stop_timeout_ns + NS_PER_S, 10 * NS_PER_S);
+    end();
+}
+
+/* Its leader has an older version, or another interval. */
+static void test_a_longer_lease_is_waited_for(void **state)
+{
+    (void)state;
+    const char *left = lead(86400);
+    end();
+    for (int interval_s = 10; interval_s <= 1000; interval_s *= 10) {
+        begin_outliving(interval_s, START_US + HOUR_US, left);
+        assert_int_equal(seconds_to_wait(), UNLIMITED_S);
+        end();
+    }
+}
+
+/* The edit can hide the term of such a leader. */
+static void test_the_limit_shortens_no_wait_after_an_edit(void **state)
+{
+    (void)state;
+    const char *left = lead(300);
+    end();
+    for (int interval_s = 10; interval_s <= 1000; interval_s *= 10) {
+        begin_outliving(interval_s, START_US + HOUR_US, left);
+        struct election_event edit = { .kind = ELECTION_WATCHED,
+                                       .record = { .kind = RECORD_EMPTIED },
+                                       .version = *election_version(&g->election) };
+        edit.version.resource_version += 5;
+        group_step(g, &edit);
+        assert_int_equal(seconds_to_wait(), UNLIMITED_S);
+        end();
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -221,6 +345,10 @@ int main(void)
         cmocka_unit_test(test_the_holder_may_be_dead),
         cmocka_unit_test(test_a_success_is_recorded_right_after_an_outage),
         cmocka_unit_test(test_which_writes_have_our_note),
+        cmocka_unit_test(test_the_next_start_waits_for_at_most_half_the_interval),
+        cmocka_unit_test(test_the_job_is_dead_before_its_shorter_lease_expires),
+        cmocka_unit_test(test_a_longer_lease_is_waited_for),
+        cmocka_unit_test(test_the_limit_shortens_no_wait_after_an_edit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
