@@ -73,10 +73,23 @@ class OnceEvery(Workers):
         self.ends(self.machine("a", *job, "--config", str(options), every="2m"), 0, shortened)
         self.environment["LEASEHOLD_OUTLIVE"] = "1h"
         self.ends(self.machine("a", *job, every="2m"), 0, shortened)
-        self.ends(self.machine("a", *job, every="2s"), 0, "--outlive 1h has no effect: the long lease would not fit")
+        output = self.machine("a", *job, every="2s", job="sleep 6").communicate(timeout=60)[0]  # longer than a leader waits for heirs
+        self.assertIn("--outlive 1h has no effect: the long lease would not fit", output)
+        self.assertNotIn("no other candidate promises", output)
         self.ends(self.machine("a", *job, "--outlive=54s", every="2m"), 0)
         self.ends(self.machine("a", *job, every="1d"), 0)
         self.assertEqual(len(self.runs()), 6)
+
+    def test_the_log_has_the_shortened_outlive(self) -> None:
+        key, log = self.folder / "key", self.folder / "log"
+        key.write_text("0123456789abcdef0123\n")
+        self.put_lease("nightly", {})
+        with open(log, "w") as stderr:
+            for identity in "ab":
+                self.spawn(LEASEHOLD, "run", "nightly", "-v", *SHORT, "--identity", identity, "--once-every=2m", "--rerun", "--outlive=1h",
+                           "--outlive-key-file", key, "--", "sleep", "600", stderr=stderr)
+        wait_for(lambda: "the work can go on for 54s" in log.read_text(), log.read_text)
+        self.assertEqual(self.lease("nightly")["spec"]["leaseDurationSeconds"], 60)
 
     def test_one_of_three_runs_the_job_and_nobody_gets_mail(self) -> None:
         for tick in (1, 2):

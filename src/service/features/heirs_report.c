@@ -55,12 +55,16 @@ void heirs_log(struct heirs *h)
     const struct election *e = &h->group->election;
     const uint64_t *heir = election_record(e)->mark.heir;
     int64_t now_ns = service_now(h->group->service).boot_ns;
+    int64_t long_ns = election_settings_long_lease_ns(election_settings(e));
     char left[SETTING_DURATION_MAX], heirs[HEIRS_TEXT_MAX];
+    if (!long_ns) /* a job with a short interval wants no heirs */
+        return;
+
     if (memcmp(h->logged, heir, sizeof h->logged) != 0) {
         memcpy(h->logged, heir, sizeof h->logged);
         h->alone_ns = 0;
         write_heirs(h, heirs);
-        setting_duration_text(options_number(h->group->service->options, SETTING_OUTLIVE), left);
+        setting_duration_text(election_settings_outlive_within_ns(election_settings(e), long_ns), left);
         if (heir[0])
             service_log(h->group->service, LEASEHOLD_LOG_INFO,
                         "%s: without the API server, the work can go on for %s, as long as %s can be reached; they may take over",
