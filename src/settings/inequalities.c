@@ -178,6 +178,7 @@ int options_election(const leasehold_options *o, struct election_settings *ret, 
     reserve_cleanup(o, &s);
     s.work_is_killed = o->command.kills_work;
     s.work_is_elsewhere = o->command.work_is_elsewhere;
+    s.long_lease_max_ns = o->command.long_lease_max_ns;
     if (o->command.kills_work && !o->values[SETTING_STOP_TIMEOUT].text)
         s.learned_stop_max_ns = s.stop_timeout_ns;
     if (o->command.kills_work && !o->values[SETTING_RENEW_INTERVAL].text)

@@ -29,7 +29,7 @@ static int64_t outlived(const struct election_settings *s)
 {
     int64_t ns = election_settings_outlive_ns(s) - s->renew_interval_ns;
     int64_t unit = ns >= 10 * MINUTE ? MINUTE : ns >= MINUTE ? MINUTE / 6 : 10 * TENTH;
-    return s->outlive_ns ? ns / unit * unit : 0;
+    return election_settings_long_lease_ns(s) ? ns / unit * unit : 0;
 }
 
 struct meaning meaning_of(const struct election_settings *s, int64_t answer_ns, bool watches)
@@ -41,7 +41,7 @@ struct meaning meaning_of(const struct election_settings *s, int64_t answer_ns, 
         .harmless_ns = rounded_down(election_settings_outage_ns(s) - answers_ns),
         .fatal_ns = rounded_up(election_settings_term_ns(s), TENTH),
         .outlived_ns = outlived(s),
-        .long_lease_ns = s->outlive_ns,
+        .long_lease_ns = election_settings_long_lease_ns(s),
         .crash_ns = rounded_up(s->lease_duration_ns + notice_ns, TENTH),
         .notice_ns = rounded_up(notice_ns, TENTH),
         .answer_ns = rounded_up(answer_ns, NS_PER_MS),

@@ -211,6 +211,7 @@ struct command_options {
     bool pauses_work; /* it freezes the work in an outage, which needs a Lease */
     /* What the program does after its work has ended takes up to this time, and must end before the lease expires. */
     int64_t cleanup_ns;
+    int64_t long_lease_max_ns; /* as in struct election_settings */
     /* The program is a command of ours, which reports the end of all work. Do not tell its user to call a function. */
     bool always_reports;
     /* The job of `leasehold run --once-every`, borrowed; see service/features/once_every.h. NULL: there is none. */

@@ -90,6 +90,7 @@ class OnceEvery(Workers):
                            "--outlive-key-file", key, "--", "sleep", "600", stderr=stderr)
         wait_for(lambda: "the work can go on for 54s" in log.read_text(), log.read_text)
         self.assertEqual(self.lease("nightly")["spec"]["leaseDurationSeconds"], 60)
+        self.assertIn("if its heirs die with it, nobody leads for 1m", log.read_text())
 
     def test_one_of_three_runs_the_job_and_nobody_gets_mail(self) -> None:
         for tick in (1, 2):

@@ -190,6 +190,7 @@ static bool read_once_every(struct run_config *c, const struct arguments *a, cha
     c->once_every.interval_us = interval_ns / NS_PER_US;
     c->once_every.reruns = a->values[FLAG_RERUN] != NULL;
     c->once_every.forces = a->values[FLAG_FORCE] != NULL;
+    c->election.long_lease_max_ns = c->options->command.long_lease_max_ns = once_every_long_lease_max_ns(&c->once_every);
     c->supervisor.once = true;
     c->supervisor.record_timeout_ns = once_every_record_limit_ns(&c->once_every, c->election.lease_duration_ns);
     c->supervisor.cleans_as_leader = c->cleanup != NULL;
@@ -280,7 +281,6 @@ int run_config_read(const struct arguments *a, struct run_config *ret, char mess
 
     if (ret->supervisor.pause && !prolong_term(ret, message))
         return LEASEHOLD_ERR_OPTION;
-    ret->election.long_lease_max_ns = once_every_long_lease_max_ns(&ret->once_every);
     ret->supervisor.release_timeout_ns = 3 * election_settings_patience_ns(&ret->election);
     return 0;
 }

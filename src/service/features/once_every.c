@@ -17,21 +17,12 @@ static struct once_every *once_every_of(const leasehold_group *g)
     return t;
 }
 
-static void limit_long_lease(leasehold_group *g, const struct once_every *t)
-{
-    struct election_settings settings = *election_settings(&g->election);
-    settings.long_lease_max_ns = once_every_long_lease_max_ns(t);
-    election_set_settings(&g->election, &settings);
-}
-
 /* Leaves the election if this candidate need not run the job. */
 static void once_every_look(leasehold_group *g, json_t *object, const struct record *record)
 {
     struct once_every *t = once_every_of(g);
     if (!t || election_has_work(&g->election)) /* after its work has ended, an election reads the lock again */
         return;
-    limit_long_lease(g, t); /* not when the group opens: other_locks may replace its settings before the first record */
-
     struct once_every_note note;
     once_every_note_read(g->lock->dialect, object, g->name, &note);
     once_every_see(t, &note, record, service_now(g->service).wall_ns / NS_PER_US);
