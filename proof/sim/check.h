@@ -60,8 +60,7 @@ struct ledger_entry {
     int64_t lease_ns, renew_ns, retry_ns;
     int32_t rate_error_ppm;
     struct witness witness;
-    int64_t first_received_at; /* of the first record that it has received */
-    uint64_t first_author;
+    int64_t inherited_at;                  /* when it received the record of its predecessor, as its first one; 0: never */
     struct testimony writes[CHECK_WRITES]; /* a ring of its last ones */
     uint32_t write_count;
     int64_t long_lease_ns;           /* in its last applied write, if that names heirs; else 0 */

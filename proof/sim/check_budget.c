@@ -64,10 +64,11 @@ static void check_vain(struct judge *j, const struct fact *f)
 {
     struct ledger_entry *l = &j->ledger[f->who];
     bool answer = f->kind == FACT_ANSWERED || f->kind == FACT_CONFLICT || (f->kind == FACT_RECEIVED && f->sent < f->at);
-    if (answer || (f->kind == FACT_SENT && j->leads[f->who]))
+    bool renews = j->leads[f->who] || j->listener[f->who].phase == LISTENER_STOPS; /* also while its work stops */
+    if (answer || (f->kind == FACT_SENT && renews))
         l->vain = 0;
     l->in_vain = answer ? 0 : l->in_vain + (f->kind == FACT_SENT);
-    if (f->kind != FACT_SENT || j->leads[f->who] || l->foreign || l->adrift || l->retry_ns == 0)
+    if (f->kind != FACT_SENT || renews || l->foreign || l->adrift || l->retry_ns == 0)
         return;
     if (l->vain == 0)
         l->vain_since = f->at;

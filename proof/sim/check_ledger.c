@@ -101,6 +101,15 @@ static void withdraw(struct judge *j, struct ledger_entry *l)
         note_withdrawals(j, &j->ledger[i].witness);
 }
 
+/* Returns true when the record is of a process whose local lock the reader has, and the author shows no restore. */
+static bool is_of_predecessor(const struct judge *j, const struct fact *f)
+{
+    for (int i = 0; i < SIM_PROCESSES_MAX; i++)
+        if (j->ledger[i].successors >> f->who & 1 && record_is_held_by(f->after, j->ledger[i].witness.nonce))
+            return f->version.author <= RECORD_BY_LEASEHOLD;
+    return false;
+}
+
 static void received(struct judge *j, const struct fact *f)
 {
     struct ledger_entry *reader = &j->ledger[f->who];
@@ -112,12 +121,14 @@ static void received(struct judge *j, const struct fact *f)
         reader->told_at = f->at;
     if (shown && shown == reader->witness.newest && f->sent < f->at) /* a read shows that the conflict was with a known version */
         reader->witness.had_conflict = false;
-    if (!reader->witness.knows) {
-        reader->first_received_at = f->at;
-        reader->first_author = f->version.author;
-    }
+
+    bool is_first = !reader->witness.knows;
     witness_receive(&reader->witness, f->sent, f->at, f->after, &f->version);
     note_withdrawals(j, &reader->witness);
+    if (is_first && is_of_predecessor(j, f)) {
+        reader->inherited_at = f->at;
+        reader->witness.held_until = 0;
+    }
 }
 
 void ledger_fact(struct judge *j, const struct fact *f)

@@ -60,17 +60,10 @@ static enum limit excuse(const struct ledger_entry *writer, const struct ledger_
     return limit && holder->displaced ? holder->displaced : limit;
 }
 
-/* To a new process, the record of its predecessor in the local lock is a release, unless the author shows that it was restored. */
-static bool follows_predecessor(const struct judge *j, const struct fact *f)
+/* To a new process, the record of its predecessor in the local lock is a release. */
+static bool follows_predecessor(const struct ledger_entry *writer, const struct fact *f)
 {
-    const struct ledger_entry *writer = &j->ledger[f->who];
-    bool is_first_record = testimony_of(writer, f->sent).changed_at == writer->first_received_at;
-    if (writer->first_author > RECORD_BY_LEASEHOLD || !is_first_record)
-        return false;
-    for (int i = 0; i < SIM_PROCESSES_MAX; i++)
-        if (j->ledger[i].successors >> f->who & 1 && record_is_held_by(f->before, j->ledger[i].witness.nonce))
-            return true;
-    return false;
+    return writer->inherited_at && testimony_of(writer, f->sent).changed_at == writer->inherited_at;
 }
 
 void check_replace(struct judge *j, const struct fact *f)
@@ -89,7 +82,7 @@ void check_replace(struct judge *j, const struct fact *f)
             continue;
         }
         enum limit limit = excuse(writer, holder, f);
-        if (!limit && holder->altered && follows_predecessor(j, f))
+        if (!limit && holder->altered && follows_predecessor(writer, f))
             limit = LIMIT_NEWCOMER;
         if (!limit) {
             double early_s = (double)(time_max(ledger_reserved_until(holder), holder->promised_until) - f->sent) / 1e9;

@@ -415,10 +415,10 @@ void fault_heal(struct world *w)
     }
     for (int i = 0; i < w->process_count; i++) {
         struct process *p = &w->process[i];
+        if (p->frozen_until > w->now) /* also in a turn of a killed process, which holds up others: see world_run_others() */
+            p->frozen_until = w->now;
         if (!p->alive || p->doomed)
             continue;
-        if (p->frozen_until > w->now)
-            p->frozen_until = w->now;
         lives[p->node] = lives[p->node] || p->elector == ELECTOR_OURS;
         covered = covered || (p->elector == ELECTOR_OURS && process_groups(w, i) == all);
     }
