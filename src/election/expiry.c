@@ -37,7 +37,8 @@ int64_t expiry_lease_of(const struct election *e, const struct record *r, const 
     int64_t ms = marked_ms(r), own_ms = e->settings.lease_duration_ns / NS_PER_MS;
     if (r->kind != RECORD_HELD)
         return time_from_ms(ms);
-    if (!record_has_valid_mark(r) && r->duration_ms <= 0)
+    bool mark_has_duration = record_has_valid_mark(r) && ms > 0;
+    if (!mark_has_duration && r->duration_ms <= 0)
         return time_max(time_from_ms(ms), without_duration_ns(e));
     if (!record_has_valid_mark(r) || !edit_by_leasehold(e, version))
         return time_from_ms(time_max(r->duration_ms, ms));

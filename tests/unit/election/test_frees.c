@@ -224,6 +224,16 @@ static void record_without_a_duration_is_waited_for_no_less_than_our_lease(void 
     AT (0) { watch_stands(); begins(); reads(held, 10); wakes_at(15); }
 }
 
+/* The holder has the name of a Leasehold that has released the lock, so the mark says nothing about its lease. */
+static void record_without_a_duration_is_waited_for_beside_an_old_release(void **state)
+{
+    struct record held = stage_marked("a", 15, 0);
+    held.duration_ms = 0;
+    held.mark.released = true;
+    STANDBY_KNOWS(held, 10);
+    wakes_at(60);
+}
+
 /* ---- hostile values ---- */
 
 static void stamps_and_durations_at_the_ends_of_their_range_do_not_wrap(void **state)
@@ -294,6 +304,7 @@ int main(void)
         cmocka_unit_test(changed_mark_tells_of_a_term_of_ours_that_was_missed),
         cmocka_unit_test(record_without_a_duration_is_waited_for_the_foreign_lease),
         cmocka_unit_test(record_without_a_duration_is_waited_for_no_less_than_our_lease),
+        cmocka_unit_test(record_without_a_duration_is_waited_for_beside_an_old_release),
         cmocka_unit_test(stamps_and_durations_at_the_ends_of_their_range_do_not_wrap),
         cmocka_unit_test(wiped_term_with_a_shortened_mark_is_waited_out_for_our_own_lease),
         cmocka_unit_test(candidates_with_a_lower_priority_let_others_go_first),
