@@ -15,7 +15,7 @@ if git ls-files 'src/*.c' 'src/*.h' 'proof/*.c' 'include/*.h' | xargs grep -nE "
     failed=1
 fi
 printing='printf|puts|putchar|fputs|perror|signal|sigaction'
-if git ls-files 'src/base/*' 'src/election/*' 'src/membership/*' 'src/wire/*' 'src/kube/*' 'src/io/*' 'src/http/*' 'src/settings/*' 'src/camel/*' 'src/core/*' 'src/roster/*' 'src/service/*' 'src/library/*' 'src/fake/store/*' | grep '\.[ch]$' | xargs grep -nE "(^|[^_[:alnum:]>.\"])($printing) ?\(" | grep -vE '^[^:]+:[0-9]+: *(\*|/\*|//)'; then
+if git ls-files 'src/base/*' 'src/election/*' 'src/membership/*' 'src/wire/*' 'src/kube/*' 'src/io/*' 'src/http/*' 'src/settings/*' 'src/camel/*' 'src/service_state/*' 'src/roster/*' 'src/balancer/*' 'src/cluster/*' 'src/service/*' 'src/library/*' 'src/fake/store/*' | grep '\.[ch]$' | xargs grep -nE "(^|[^_[:alnum:]>.\"])($printing) ?\(" | grep -vE '^[^:]+:[0-9]+: *(\*|/\*|//)'; then
     echo "check: the library prints nothing and handles no signals"
     failed=1
 fi

@@ -14,7 +14,8 @@ import sys
 import tempfile
 from collections.abc import Iterator
 
-BELOW_CLI = {"base", "election", "wire", "settings", "kube", "core", "roster", "service", "io", "http", "library", "httpd", "probe", "supervisor"}
+BELOW_CLI = {"base", "election", "wire", "settings", "kube", "service_state", "roster", "service", "io", "http", "library", "httpd", "status_server",
+             "supervisor"}
 # From the ground up. A module may include those that stand here, besides its own and the public headers.
 MAY_INCLUDE: dict[str, set[str]] = {
     "base": set(),
@@ -24,17 +25,19 @@ MAY_INCLUDE: dict[str, set[str]] = {
     "settings": {"base", "election", "wire"},
     "camel": {"base", "wire", "settings"},
     "kube": {"base", "wire"},
-    "core": {"base", "election", "wire", "settings"},
-    "roster": {"base", "election", "membership", "wire", "settings", "core"},
-    "service": {"base", "election", "membership", "wire", "settings", "core", "roster"},
+    "service_state": {"base", "election", "wire", "settings"},
+    "roster": {"base", "election", "membership", "wire", "settings", "service_state"},
+    "balancer": {"base", "membership", "wire", "service_state", "roster"},
+    "service": {"base", "election", "membership", "wire", "settings", "service_state", "roster", "balancer"},
+    "cluster": {"base", "settings", "service_state"},
     "io": {"base"},
-    "http": {"base", "wire", "kube", "core", "io"},
-    "library": {"base", "election", "wire", "settings", "kube", "core", "roster", "service", "io", "http"},
+    "http": {"base", "wire", "kube", "service_state", "io"},
+    "library": {"base", "election", "wire", "settings", "kube", "service_state", "roster", "service", "io", "http"},
     "fake/store": {"base", "election", "wire"},
-    "fake/testing": {"base", "election", "wire", "settings", "core", "roster", "service", "fake/store", "library"},
+    "fake/testing": {"base", "election", "wire", "settings", "service_state", "roster", "service", "fake/store", "library"},
     "httpd": {"base"},
     "fake/devserver": {"base", "wire", "fake/store", "httpd"},
-    "probe": {"base", "election", "settings", "core", "service", "httpd"},
+    "status_server": {"base", "election", "settings", "service_state", "service", "httpd"},
     "supervisor": {"base"},
     "inject": {"base"},
     "cli/common": BELOW_CLI,
@@ -46,7 +49,7 @@ MAY_INCLUDE: dict[str, set[str]] = {
     # What tests the product, in proof/.
     "witness": {"base", "election"},
     "model": {"base", "election", "witness"},
-    "sim": {"base", "election", "witness", "membership", "wire", "settings", "core", "roster", "service", "fake/store"},
+    "sim": {"base", "election", "witness", "membership", "wire", "settings", "service_state", "roster", "service", "fake/store"},
 }
 PURE = ("election", "membership")
 PURE_LINKS = re.compile(r"^(mem(cpy|set|cmp|move)|str(cmp|ncmp|len|nlen))$")

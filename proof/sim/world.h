@@ -16,7 +16,7 @@
 
 #include <jansson.h>
 
-#include "core/transport.h"
+#include "service_state/transport.h"
 #include "service/service.h"
 #include "sim/check.h"
 #include "sim/clocks.h"

@@ -9,7 +9,7 @@ leasehold_module(cli
   run/standstill.c run/vital_attempt.c run/vital_spec.c run/vitals.c run/vitals_runner.c
   doctor/doctor.c doctor/files.c doctor/gather.c doctor/judge.c doctor/lock.c doctor/run.c
   inject/command.c
-  DEPENDS module_inject module_library module_service module_supervisor module_devserver module_probe module_http module_io module_kube module_wire module_election)
+  DEPENDS module_inject module_library module_service module_supervisor module_devserver module_status_server module_http module_io module_kube module_wire module_election)
 
 add_executable(leasehold-cli main.c)
 target_link_libraries(leasehold-cli PRIVATE module_cli leasehold_flags)

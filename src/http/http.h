@@ -1,4 +1,4 @@
-/* The transport of src/core/transport.h: HTTP/1.1 with libcurl's multi interface, on an event loop.
+/* The transport of src/service_state/transport.h: HTTP/1.1 with libcurl's multi interface, on an event loop.
  *
  * Here: requests in flight, their limits, their connections and their results. Not here: which requests are made, and what an answer means.
  * Everything runs on the thread that dispatches the loop, except for name resolution. That has a thread of its own with all signals
@@ -23,7 +23,7 @@
 #include "base/time.h"
 #include "io/loop.h"
 #include "kube/config.h"
-#include "core/transport.h"
+#include "service_state/transport.h"
 
 enum {
     HTTP_LOCK_CONNECTIONS_MAX = 4,  /* lock requests in flight; further ones wait, and leave in the order of their deadlines */

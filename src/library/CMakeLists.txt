@@ -1,5 +1,5 @@
 # Programs of this project (the command line, tests) link this module. All other programs link the libraries below.
-leasehold_module(library cluster.c cluster_state.c connection.c io_host.c listener.c run.c view.c DEPENDS module_service module_http module_io module_camel)
+leasehold_module(library connection.c io_host.c run.c DEPENDS module_service module_http module_io module_camel)
 
 include(CMakePackageConfigHelpers)
 
@@ -49,7 +49,7 @@ endif()
 
 set(needs ${LEASEHOLD_CURL_LINK_LIBRARIES} ${LEASEHOLD_JANSSON_LINK_LIBRARIES} ${LEASEHOLD_YAML_LINK_LIBRARIES} ${LEASEHOLD_TIMERS} Threads::Threads)
 leasehold_library(leasehold ALIAS leasehold COMPONENT library STATIC_YAML module_camel_yaml
-  MODULES module_library module_service module_roster module_core module_http module_io module_kube module_camel module_settings module_wire module_membership module_election module_base
+  MODULES module_library module_cluster module_service module_balancer module_roster module_service_state module_http module_io module_kube module_camel module_settings module_wire module_membership module_election module_base
   LIBS ${needs})
 
 # The static library for other targets of this build. For installed copies, leaseholdConfig.cmake defines it.
@@ -70,7 +70,7 @@ install(TARGETS leasehold_headers EXPORT leaseholdTargets)
 # The test double: the same functions, with an API server in memory. Existing tests link its static library without libyaml.
 add_subdirectory(${PROJECT_SOURCE_DIR}/src/fake/testing ${PROJECT_BINARY_DIR}/src/fake/testing)
 leasehold_library(leasehold-testing ALIAS testing COMPONENT dev STATIC_YAML module_camel_no_yaml
-  MODULES module_testing module_service module_roster module_core module_store module_camel module_settings module_wire module_membership module_election module_base
+  MODULES module_testing module_cluster module_service module_balancer module_roster module_service_state module_store module_camel module_settings module_wire module_membership module_election module_base
   LIBS ${LEASEHOLD_JANSSON_LINK_LIBRARIES} ${LEASEHOLD_YAML_LINK_LIBRARIES} ${LEASEHOLD_TIMERS} Threads::Threads)
 
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/include/leasehold DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT dev)

@@ -20,7 +20,7 @@
 #include "io/peer.h"
 #include "kube/changed.h"
 #include "library/connection.h"
-#include "core/liveness_error.h"
+#include "service_state/liveness_error.h"
 #include "service/features/heirs.h"
 #include "service/features/ignored_lock.h"
 #include "service/service.h"

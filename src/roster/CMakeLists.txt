@@ -1,1 +1,1 @@
-leasehold_module(roster balancer.c leader_pod.c public_roster.c roster.c DEPENDS module_core module_membership module_wire PkgConfig::LEASEHOLD_JANSSON)
+leasehold_module(roster leader_pod.c public_roster.c roster.c DEPENDS module_service_state module_membership module_wire PkgConfig::LEASEHOLD_JANSSON)

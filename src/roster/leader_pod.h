@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-#include "core/core.h"
+#include "service_state/state.h"
 #include "election/record.h"
 #include "membership/member.h"
 

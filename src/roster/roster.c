@@ -6,7 +6,7 @@
 
 #include "base/time.h"
 #include "base/bug.h"
-#include "core/explain.h"
+#include "service_state/explain.h"
 #include "wire/object.h"
 #include "wire/pod.h"
 

@@ -9,9 +9,9 @@
 #include <leasehold/leasehold.h>
 #include <stdatomic.h>
 
-#include "core/core.h"
-#include "core/warned.h"
-#include "core/watch.h"
+#include "service_state/state.h"
+#include "service_state/warned.h"
+#include "service_state/watch.h"
 #include "membership/membership.h"
 
 enum { ROSTER_WARNED = 4 };

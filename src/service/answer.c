@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/time.h"
-#include "core/explain.h"
+#include "service_state/explain.h"
 #include "service/lock.h"
 #include "wire/managers.h"
 #include "wire/object.h"

@@ -8,7 +8,7 @@
 
 #include "election/election.h"
 #include "settings/options.h"
-#include "core/transport.h"
+#include "service_state/transport.h"
 
 struct lock;
 

@@ -1,6 +1,6 @@
 #include "service/finish.h"
 
-#include "roster/balancer.h"
+#include "balancer/balancer.h"
 #include "roster/leader_pod.h"
 #include "service/exchange.h"
 #include "service/group.h"

@@ -6,7 +6,7 @@
 
 #include "base/bug.h"
 #include "base/list.h"
-#include "roster/balancer.h"
+#include "balancer/balancer.h"
 #include "roster/leader_pod.h"
 #include "service/lock.h"
 #include "service/statistics.h"

@@ -8,7 +8,7 @@
 #include <leasehold/leasehold.h>
 #include <stdatomic.h>
 
-#include "core/core.h"
+#include "service_state/state.h"
 #include "election/election.h"
 #include "service/demand.h"
 #include "service/feature.h"

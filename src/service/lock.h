@@ -8,8 +8,8 @@
 #include <jansson.h>
 #include <leasehold/leasehold.h>
 
-#include "core/core.h"
-#include "core/warned.h"
+#include "service_state/state.h"
+#include "service_state/warned.h"
 #include "service/demand.h"
 #include "service/write_batch.h"
 #include "wire/dialect.h"

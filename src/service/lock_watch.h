@@ -1,6 +1,6 @@
 /* Watches of locks: turns what the API server reports into events for the elections.
  *
- * Here: which locks share a watch, and how long it may be silent. Not here: opening and resuming watches (src/core/watch.h).
+ * Here: which locks share a watch, and how long it may be silent. Not here: opening and resuming watches (src/service_state/watch.h).
  *
  * A lock has a watch of its own, selected by its name. If a service has many locks in one namespace, they share a watch of all objects
  * there: a thousand Leases need one connection. If the server forbids that (a Role that names single objects does not allow it), each lock
@@ -10,7 +10,7 @@
 
 #include <stdbool.h>
 
-#include "core/watch.h"
+#include "service_state/watch.h"
 #include "settings/locks.h"
 
 enum { WATCH_SHARED_MIN = 8 }; /* from this number on, locks of one kind in one namespace share a watch */

@@ -1,6 +1,7 @@
 /* Writes the statistics of elections in Prometheus's text exposition format 0.0.4. Pure.
  *
- * Here: the text, which --http and leasehold_service_metrics() share. Not here: where the values come from (src/probe, public_metrics.c).
+ * Here: the text, which --http and leasehold_service_metrics() share. Not here: where the values come from (src/status_server,
+ * public_metrics.c).
  *
  * leader_election_master_status and leader_election_slowpath_total have the names and the meaning that client-go gives them. Metrics that
  * begin with leasehold_ are our own. */

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/bug.h"
-#include "roster/balancer.h"
+#include "balancer/balancer.h"
 #include "roster/roster.h"
 #include "service/event.h"
 #include "service/exchange.h"

@@ -13,7 +13,7 @@
 #ifndef LEASEHOLD_SERVICE_SERVICE_H
 #define LEASEHOLD_SERVICE_SERVICE_H
 
-#include "core/core.h"
+#include "service_state/state.h"
 
 /* Creates a service without groups. `namespace_` is used for groups whose options name no namespace. Copies `options`; NULL: defaults.
  *

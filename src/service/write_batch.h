@@ -6,8 +6,8 @@
 #ifndef LEASEHOLD_SERVICE_WRITE_BATCH_H
 #define LEASEHOLD_SERVICE_WRITE_BATCH_H
 
-#include "core/timers.h"
-#include "core/transport.h"
+#include "service_state/timers.h"
+#include "service_state/transport.h"
 #include "service/demand.h"
 
 struct verdict;

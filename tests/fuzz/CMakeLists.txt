@@ -93,7 +93,7 @@ if(NOT LEASEHOLD_FUZZ AND NOT LEASEHOLD_SANITIZE AND NOT LEASEHOLD_COVERAGE)
   find_program(LEASEHOLD_CLANG clang)
   if(LEASEHOLD_CLANG AND NOT DEFINED LEASEHOLD_CLANG_FUZZES)
     file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/probe.c "int LLVMFuzzerTestOneInput(const char *d, long s) { return d && s < 0; }\n")
-    execute_process(COMMAND ${LEASEHOLD_CLANG} -fsanitize=fuzzer,address,undefined probe.c -o probe WORKING_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}
+    execute_process(COMMAND ${LEASEHOLD_CLANG} -fsanitize=fuzzer,address,undefined status_server.c -o probe WORKING_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}
       RESULT_VARIABLE failed OUTPUT_QUIET ERROR_QUIET)
     if(NOT failed)
       set(LEASEHOLD_CLANG_FUZZES TRUE CACHE INTERNAL "clang links with libFuzzer")

@@ -5,7 +5,7 @@ use std::process::{exit, Command};
 
 /// The folders of `c/src` that make up the library, as in src/library/CMakeLists.txt.
 const MODULES: &str =
-    "base camel core election http io kube library membership roster service service/features settings wire";
+    "balancer base camel cluster election http io kube library membership roster service service/features service_state settings wire";
 /// What the test double has in addition.
 const TESTING_MODULES: &str = "fake/store fake/testing";
 /// Stands in for the files that read YAML, in a build without kubeconfigs.

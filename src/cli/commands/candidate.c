@@ -2,7 +2,7 @@
  * `leasehold sidecar` does the same for a program in another container, which asks over HTTP whether it leads.
  *
  * Neither can stop the programs that rely on it. So when a term must end, they first say so, and hold the lease until the last grant to
- * such a program is over (probe/grants.h). */
+ * such a program is over (status_server/grants.h). */
 #include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -17,8 +17,8 @@
 #include "cli/common/session.h"
 #include "cli/common/status_file.h"
 #include "cli/common/text.h"
-#include "probe/probe.h"
-#include "probe/grants.h"
+#include "status_server/status_server.h"
+#include "status_server/grants.h"
 #include "service/group.h"
 
 /* If events have not been read for this long, their reader does not know whether this candidate leads. */
@@ -80,7 +80,7 @@ static void follow_check(struct follower *f)
 static void check_reader(struct follower *f)
 {
     int64_t unread_ns = events_unread_ns(f->out);
-    if (f->session->probe || f->file || f->stopping)
+    if (f->session->status_server || f->file || f->stopping)
         return;
     if (!f->is_unread && unread_ns > UNREAD_NS) {
         cli_log(f->command, "the events are not being read: the lock is released until they are");
@@ -100,7 +100,7 @@ static void stop(struct follower *f)
 
 static void report(struct follower *f, const leasehold_event *e)
 {
-    http_report(f->session->probe, e);
+    http_report(f->session->status_server, e);
     if (f->out->fd >= 0 && events_write(f->out, e) < 0) {
         cli_log(f->command, "cannot write events: %m");
         f->out->fd = -1;
@@ -227,7 +227,7 @@ static int campaign(const struct arguments *a, struct session *s, leasehold_grou
     int code = EXIT_FAILED;
     health->alone_ns = check_alone_ns(&election);
     if ((!a->values[FLAG_CHECK] || (check = check_open(command, a->values[FLAG_CHECK], NULL, health))) &&
-        (listening < 0 || (s->probe = http_serve(command, listening, &g, 1, &grants))) &&
+        (listening < 0 || (s->status_server = http_serve(command, listening, &g, 1, &grants))) &&
         (!path || (file = status_file_open(command, path, getpid(), &g, 1, false, true)))) {
         if (file || is_followed)
             grants_listen(&grants);
@@ -245,7 +245,7 @@ static int campaign(const struct arguments *a, struct session *s, leasehold_grou
         if (events_finish(&out, LAST_EVENTS_NS) < 0 && code == EXIT_OK)
             cli_log(command, "cannot write events: %m; the last ones are lost");
     }
-    s->probe = probe_close(s->probe);
+    s->status_server = status_server_close(s->status_server);
     status_file_close(file);
     check_close(check);
     return code;

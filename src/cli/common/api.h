@@ -6,7 +6,7 @@
 
 #include "cli/common/session.h"
 #include "kube/config.h"
-#include "core/transport.h"
+#include "service_state/transport.h"
 #include "wire/dialect.h"
 
 struct api;

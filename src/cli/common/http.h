@@ -1,4 +1,4 @@
-/* `--http`: serves the probe endpoints for the commands that campaign. */
+/* `--http`: opens the status server for the commands that campaign. */
 #ifndef LEASEHOLD_CLI_COMMON_HTTP_H
 #define LEASEHOLD_CLI_COMMON_HTTP_H
 
@@ -15,10 +15,10 @@ int http_listen(const char *command, const char *address);
 /* Sets the options that --http needs. */
 void http_prepare(leasehold_options *o);
 struct grants;
-/* Serves the groups on `listening`, and owns that descriptor from now on. `grants` is that of probe_open(). Returns NULL after printing
- * an error. */
-struct probe *http_serve(const char *command, int listening, leasehold_group *const *groups, size_t count, struct grants *grants);
+/* Serves the groups on `listening`, and owns that descriptor from now on. `grants` is that of status_server_open(). Returns NULL after
+ * printing an error. */
+struct status_server *http_serve(const char *command, int listening, leasehold_group *const *groups, size_t count, struct grants *grants);
 /* Sends an event to the clients of /events. Accepts NULL. */
-void http_report(struct probe *p, const leasehold_event *e);
+void http_report(struct status_server *p, const leasehold_event *e);
 
 #endif

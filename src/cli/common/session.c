@@ -10,9 +10,9 @@
 #include "base/system.h"
 #include "cli/common/session.h"
 #include "cli/common/text.h"
-#include "core/events.h"
+#include "service_state/events.h"
 #include "library/connection.h"
-#include "probe/probe.h"
+#include "status_server/status_server.h"
 #include "supervisor/signals.h"
 
 /* ---- time limits ---- */
@@ -127,7 +127,7 @@ int session_open(struct session *s, const struct arguments *a, struct patience *
 
 void session_close(struct session *s)
 {
-    s->probe = probe_close(s->probe);
+    s->status_server = status_server_close(s->status_server);
     s->service = leasehold_service_unref(s->service);
     fd_close(s->signal_fd);
     s->signal_fd = -1;
@@ -166,7 +166,7 @@ static int turn(struct session *s, int64_t until_ns)
 {
     struct pollfd fds[] = { { .fd = leasehold_service_fd(s->service), .events = POLLIN },
                             { .fd = s->signal_fd, .events = POLLIN },
-                            { .fd = s->probe ? probe_fd(s->probe) : -1, .events = POLLIN },
+                            { .fd = s->status_server ? status_server_fd(s->status_server) : -1, .events = POLLIN },
                             { .fd = s->output_fd },
                             { .fd = s->other_fd, .events = POLLIN } };
     int ready = poll(fds, 5, now_ms_until(until_ns));
@@ -183,7 +183,7 @@ static int turn(struct session *s, int64_t until_ns)
         return 0;
     }
     if (ready > 0 && fds[2].revents)
-        probe_turned(s->probe);
+        status_server_turned(s->status_server);
     if (ready > 0 && fds[4].revents)
         return 0;
     int error = leasehold_service_dispatch(s->service);

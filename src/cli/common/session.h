@@ -40,16 +40,16 @@ void patience_end_by(int signal) __attribute__((noreturn));
 
 /* ---- a service ---- */
 
-struct probe;
+struct status_server;
 
 struct session {
     const char *command;
     leasehold_service *service;
-    struct probe *probe; /* is notified each time the event loop runs; NULL: none */
-    int signal_fd;       /* signalfd for TERM, INT, QUIT and HUP */
-    int output_fd;       /* when the reader of this pipe is gone, SIGPIPE counts as arrived; -1: none */
-    int other_fd;        /* session_next() returns when it is readable; -1: none */
-    int signalled;       /* the first signal that arrived; 0: none */
+    struct status_server *status_server; /* is notified each time the event loop runs; NULL: none */
+    int signal_fd;                       /* signalfd for TERM, INT, QUIT and HUP */
+    int output_fd;                       /* when the reader of this pipe is gone, SIGPIPE counts as arrived; -1: none */
+    int other_fd;                        /* session_next() returns when it is readable; -1: none */
+    int signalled;                       /* the first signal that arrived; 0: none */
     int64_t signalled_ns;
     /* The message about the last request that the server did not answer in time. "": none. */
     char late[MESSAGE_MAX];

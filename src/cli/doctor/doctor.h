@@ -15,7 +15,7 @@
 #include "cli/common/command.h"
 #include "election/record.h"
 #include "election/settings.h"
-#include "core/transport.h"
+#include "service_state/transport.h"
 #include "settings/locks.h"
 #include "supervisor/reach.h"
 #include "wire/status.h"

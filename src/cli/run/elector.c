@@ -18,7 +18,7 @@
 #include "cli/run/vitals_runner.h"
 #include "cli/common/status_file.h"
 #include "cli/common/text.h"
-#include "probe/probe.h"
+#include "status_server/status_server.h"
 #include "service/features/notice.h"
 #include "service/features/rollout.h"
 #include "supervisor/supervisor.h"
@@ -30,7 +30,7 @@ struct elector {
     const struct run_config *config; /* that of `run` */
     leasehold_service *service;
     leasehold_group *elections[RUN_GROUPS_MAX]; /* the elections of config->groups, in the same order */
-    struct probe *probe;                        /* NULL: no --http */
+    struct status_server *status_server;        /* NULL: no --http */
     struct status_file *status_file;            /* NULL: no --status-file */
     struct check *check;                        /* NULL: no --check */
     bool hangs;                                 /* --check has failed too often, and the worker has not ended yet */
@@ -430,7 +430,7 @@ static bool on_event(struct elector *x, const leasehold_event *e)
         cli_log("run", "cannot write events: %m; writing stops");
         x->run->events.fd = -1;
     }
-    http_report(x->probe, e);
+    http_report(x->status_server, e);
     status_file_update(x->status_file, e);
     return false;
 }
@@ -612,7 +612,7 @@ static int follow(struct elector *x)
 
         struct pollfd fds[] = { { .fd = leasehold_service_fd(x->service), .events = POLLIN },
                                 { .fd = x->keeper_fd, .events = POLLIN },
-                                { .fd = x->probe ? probe_fd(x->probe) : -1, .events = POLLIN },
+                                { .fd = x->status_server ? status_server_fd(x->status_server) : -1, .events = POLLIN },
                                 { .fd = check_fd(x->check), .events = POLLIN },
                                 { .fd = vitals_runner_fd(x->vitals_runner), .events = POLLIN } };
         int64_t wake_ns = time_min(outage_next(&x->run->log.outage), time_min(x->answer_by_ns, x->run->once_every.wake_ns));
@@ -623,7 +623,7 @@ static int follow(struct elector *x)
         }
 
         if (fds[2].revents)
-            probe_turned(x->probe);
+            status_server_turned(x->status_server);
         if (fds[1].revents && read_keeper(x) < 0)
             return SUPERVISOR_EXIT_FAILURE;
         if (now_ms_until(x->answer_by_ns) == 0)
@@ -674,7 +674,7 @@ static bool open_outlets(struct elector *x)
             return false;
     }
 
-    return !c->http || (x->probe = http_serve("run", x->run->http_fd, x->elections, c->group_count, NULL));
+    return !c->http || (x->status_server = http_serve("run", x->run->http_fd, x->elections, c->group_count, NULL));
 }
 
 void run_elect(void *user, int keeper_fd)
@@ -711,7 +711,7 @@ void run_elect(void *user, int keeper_fd)
     standstill_close(&x.standstill);
     x.check = check_close(x.check);
     x.vitals_runner = vitals_runner_close(x.vitals_runner);
-    x.probe = probe_close(x.probe);
+    x.status_server = status_server_close(x.status_server);
     x.status_file = status_file_close(x.status_file);
     for (size_t i = 0; i < x.config->group_count; i++)
         x.elections[i] = leasehold_group_unref(x.elections[i]);

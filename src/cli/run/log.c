@@ -4,7 +4,7 @@
 #include "cli/common/now.h"
 #include "cli/run/run.h"
 #include "cli/common/text.h"
-#include "core/transport.h"
+#include "service_state/transport.h"
 
 void run_log_line(void *user, int level, const char *line)
 {

@@ -1,5 +1,5 @@
 /* A Probe object of Kubernetes, as --startup-probe, --liveness-probe and --readiness-probe take it. The code calls these probes of the
- * worker "vitals", since src/probe is our own HTTP endpoints.
+ * worker "vitals", since src/status_server is our own HTTP endpoints.
  *
  * Here: its fields, their defaults, and their errors. Not here: when it runs (vitals.h), and how (vital_attempt.h). */
 #ifndef LEASEHOLD_CLI_RUN_VITAL_SPEC_H

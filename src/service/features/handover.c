@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "roster/balancer.h"
+#include "balancer/balancer.h"
 #include "service/group.h"
 #include "service/lock.h"
 #include "wire/handover.h"

@@ -7,7 +7,7 @@
 #include <jansson.h>
 #include <leasehold/leasehold.h>
 
-#include "core/timers.h"
+#include "service_state/timers.h"
 #include "election/election.h"
 #include "wire/heir.h"
 

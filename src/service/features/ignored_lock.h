@@ -11,7 +11,7 @@
 
 #include <leasehold/leasehold.h>
 
-#include "core/transport.h"
+#include "service_state/transport.h"
 #include "service/feature.h"
 
 /* Where the service would send its requests without the setting. */

@@ -6,7 +6,7 @@
 #define LEASEHOLD_SERVICE_FEATURES_LONG_WAIT_H
 
 #include "base/message.h"
-#include "core/timers.h"
+#include "service_state/timers.h"
 #include "service/feature.h"
 
 extern const struct feature long_wait_feature;

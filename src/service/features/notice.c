@@ -6,7 +6,7 @@
 
 #include "base/bug.h"
 #include "base/time.h"
-#include "core/explain.h"
+#include "service_state/explain.h"
 #include "service/group.h"
 #include "roster/leader_pod.h"
 #include "service/lock.h"

@@ -8,8 +8,8 @@
 #include <leasehold/leasehold.h>
 
 #include "settings/options.h"
-#include "core/timers.h"
-#include "core/transport.h"
+#include "service_state/timers.h"
+#include "service_state/transport.h"
 #include "wire/notice.h"
 #include "wire/pod.h"
 #include "service/feature.h"

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/time.h"
-#include "core/explain.h"
+#include "service_state/explain.h"
 #include "roster/leader_pod.h"
 #include "service/exchange.h"
 #include "service/features/ignored_lock.h"
@@ -13,7 +13,7 @@
 #include "service/lock_watch.h"
 #include "settings/locks.h"
 #include "wire/request.h"
-#include "core/liveness_error.h"
+#include "service_state/liveness_error.h"
 
 /* Camel begins its work one lease duration after it has acquired its Lease. */
 enum { READS_IN_A_LEASE = 4 };

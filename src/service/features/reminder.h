@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 #include "base/time.h"
-#include "core/timers.h"
+#include "service_state/timers.h"
 #include "service/feature.h"
 
 extern const struct feature reminder_feature;

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/bug.h"
-#include "roster/balancer.h"
+#include "balancer/balancer.h"
 #include "service/features/handover.h"
 #include "service/group.h"
 #include "service/lock.h"

@@ -26,8 +26,8 @@ trace_mutation(old_news_believed sim liveness)
 trace_mutation(renewal_waits_for_ever sim liveness)
 trace_mutation(local_lock_held_is_free io local_lock)
 # Rules that the simulator has a stand-in for, broken in what is shipped.
-trace_mutation(terms_clock_first core terms)
-trace_mutation(terms_torn core terms)
+trace_mutation(terms_clock_first service_state terms)
+trace_mutation(terms_torn service_state terms)
 trace_mutation(http_receipt_at_dispatch http http harness.c)
 run_mutation(keeper_sees_the_child_only leftovers)
 # The kernel's timer of a process that leads through the library.

@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "cli/common/events.h"
-#include "core/events.h"
+#include "service_state/events.h"
 
 static int pipe_ends[2];
 

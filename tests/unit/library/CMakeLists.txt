@@ -1,5 +1,5 @@
 foreach(name end_to_end bad_input faults members cluster plugin fence signals)
-  leasehold_unit_test(library ${name} DEPENDS module_devserver Threads::Threads)
+  leasehold_unit_test(library ${name} DEPENDS module_cluster module_library module_devserver Threads::Threads)
   target_sources(test_library_${name} PRIVATE world.c)
 endforeach()
 target_sources(test_library_cluster PRIVATE told.c)

@@ -9,7 +9,7 @@
 
 #include "camel/file.h"
 #include "script.h"
-#include "core/liveness_error.h"
+#include "service_state/liveness_error.h"
 #include "service/features/ignored_lock.h"
 
 #define KEY "quarkus.camel.cluster.kubernetes."

@@ -1,0 +1,1 @@
+leasehold_module(balancer balancer.c DEPENDS module_roster)

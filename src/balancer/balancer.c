@@ -1,0 +1,362 @@
+#include "balancer/balancer.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/digest.h"
+#include "base/bug.h"
+#include "roster/roster.h"
+#include "membership/balance.h"
+#include "wire/object.h"
+
+struct balancer_seat {
+    leasehold_group *group;
+    const char *name;
+    const struct election *election, *base_group; /* base_group: see balancer_join(); NULL: none */
+    bool held;                                    /* it holds back because the balancer has decided so */
+    bool retired;                                 /* see balancer_retire() */
+    bool goes_first;                              /* see balancer_steer() */
+    int64_t waits_until_ns;
+};
+
+struct balancer {
+    leasehold_service *service;
+    struct balance balance;
+    struct timer timer;
+    struct balancer_seat seats[BALANCE_GROUPS_MAX];
+    struct balance_group plan[BALANCE_GROUPS_MAX]; /* the plan for the group with the same index in `seats` */
+    size_t group_count;
+    /* How far the plan was carried out. balancer_next() goes through it twice. */
+    size_t carried_out;
+    leasehold_roster *roster; /* NULL: this process is the only member that it knows */
+    struct member_set *set;   /* owns the names in `members`; NULL: no set yet */
+    struct balance_member *members;
+    size_t member_count;
+    char identity[LEASEHOLD_IDENTITY_MAX + 1]; /* the same for all groups of the service */
+    bool warned;
+};
+
+/* ---- members ---- */
+
+/* A Pod that is terminating, or has ended, must not get any groups. */
+static bool counts(const struct member *m)
+{
+    return !m->terminating && m->phase != MEMBER_SUCCEEDED && m->phase != MEMBER_FAILED;
+}
+
+/* Takes over the caller's reference to the set. */
+static void set_members(struct balancer *b, struct member_set *set)
+{
+    struct balance_member *members = calloc(set->count + 1, sizeof *members);
+    size_t count = 0;
+    if (!members) {
+        member_set_unref(set); /* try again at the next change */
+        return;
+    }
+    for (size_t i = 0; i < set->count; i++) {
+        const char *uid = member_uid(set->members[i]);
+        if (counts(set->members[i]))
+            members[count++] =
+                (struct balance_member){ .name = member_name(set->members[i]), .life = digest_bytes(DIGEST_START, uid, strlen(uid)) };
+    }
+    balance_carry(b->members, b->member_count, members, count);
+    free(b->members);
+    member_set_unref(b->set);
+    b->members = members;
+    b->member_count = count;
+    b->set = set;
+}
+
+static void look_at_members(struct balancer *b)
+{
+    if (!b->roster || b->roster->membership.version == 0)
+        return;
+    struct member_set *set = membership_set(&b->roster->membership);
+    if (set && set != b->set)
+        set_members(b, set);
+    else
+        member_set_unref(set);
+}
+
+/* Without a roster this process is the only member. */
+static void know_only_ourselves(struct balancer *b)
+{
+    if (b->members)
+        return;
+    b->members = calloc(1, sizeof *b->members);
+    if (b->members) {
+        *b->members = (struct balance_member){ .name = b->identity, .life = 1 };
+        b->member_count = 1;
+    }
+}
+
+static void warn_if_no_member(struct balancer *b)
+{
+    char text[MESSAGE_MAX];
+    if (b->warned || !b->roster || !b->set || balance_member_of(b->members, b->member_count, b->identity) >= 0)
+        return;
+    b->warned = true;
+    snprintf(text, sizeof text,
+             "this candidate is %.80s, and none of the %zu members with %.200s has that name: it leads only groups that no member leads; "
+             "set the identity to the name of the Pod, or correct the selector",
+             b->identity, b->member_count, b->roster->selector);
+    service_warn(b->service, NULL, "members", NULL, text);
+}
+
+/* ---- from and to the elections ---- */
+
+static enum balance_mine mine(const struct election *e)
+{
+    switch (election_state(e)) {
+    case ELECTION_LEADER:
+        return BALANCE_LEADING;
+    case ELECTION_FINISHING:
+    case ELECTION_STOPPING:
+    case ELECTION_PAUSED:
+        return BALANCE_STOPPING;
+    case ELECTION_RELEASING:
+        return strcmp(election_record(e)->holder, election_identity(e)) == 0 ? BALANCE_STOPPING : BALANCE_TRYING;
+    case ELECTION_CANDIDATE:
+        return election_may_hold(e) ? BALANCE_TRYING : BALANCE_IDLE;
+    default:
+        return BALANCE_IDLE;
+    }
+}
+
+static void look(const struct election *e, leasehold_time now, struct balance_group *ret)
+{
+    bool held = election_record(e)->kind == RECORD_HELD;
+    ret->known = election_knows_lock(e);
+    ret->in_touch = election_knows_lock(e) && election_failures(e) == 0;
+    ret->holder = held ? election_record(e)->holder : "";
+    ret->valid = held && !time_reached_by_all(now, election_expires_at(e));
+    ret->free_from_ns = election_expires_at(e).boot_ns;
+    ret->mine = mine(e);
+}
+
+/* A free group cannot be acquired while another candidate holds its second lock. Nothing is known of when that ends, so the plan leaves the
+ * group out. */
+static void look_at_base_group(const struct election *base_group, struct balance_group *ret)
+{
+    bool counts = base_group && election_state(base_group) != ELECTION_CLOSED && !ret->valid;
+    if (counts && (!election_knows_lock(base_group) || election_leader(base_group)[0]))
+        ret->known = false;
+}
+
+/* Returns true and the event that carries out an action of the plan, or false if nothing has to change. *held says whether the balancer
+ * makes this group hold back. */
+static bool event_for(const struct election *e, enum balance_action action, bool *held, struct election_event *ret)
+{
+    memset(ret, 0, sizeof *ret);
+    if (election_state(e) == ELECTION_NEW || election_state(e) == ELECTION_CLOSED)
+        return false;
+    if (action == BALANCE_STAND) {
+        ret->kind = ELECTION_CAMPAIGN;
+        bool change = *held;
+        *held = false;
+        return change;
+    }
+    ret->kind = ELECTION_RESIGN;
+    ret->hold_off_ns = LEASEHOLD_NEVER;
+    /* Holding back does not end a term that has begun. Only BALANCE_RESIGN does. */
+    bool change = action == BALANCE_RESIGN ? election_state(e) == ELECTION_LEADER : !*held && election_state(e) == ELECTION_CANDIDATE;
+    *held |= change;
+    return change;
+}
+
+/* ---- the plan ---- */
+
+/* Returns the place of the group, or b->group_count if it has none. */
+static size_t seat_of(const struct balancer *b, const leasehold_group *g)
+{
+    size_t at = 0;
+    while (at < b->group_count && b->seats[at].group != g)
+        at++;
+    return at;
+}
+
+static void leave(struct balancer *b, size_t at)
+{
+    size_t behind = --b->group_count - at;
+    memmove(&b->seats[at], &b->seats[at + 1], behind * sizeof *b->seats);
+    memmove(&b->plan[at], &b->plan[at + 1], behind * sizeof *b->plan);
+    b->carried_out = 2 * b->group_count; /* drop the rest of the plan, since a new one will be made */
+}
+
+static void look_at_groups(struct balancer *b, leasehold_time now)
+{
+    for (size_t i = 0; i < b->group_count;) {
+        struct balancer_seat *seat = &b->seats[i];
+        b->plan[i].name = seat->name;
+        look(seat->election, now, &b->plan[i]);
+        look_at_base_group(seat->base_group, &b->plan[i]);
+        if (seat->retired && b->plan[i].mine == BALANCE_IDLE)
+            leave(b, i);
+        else
+            i++;
+    }
+}
+
+/* Holds back where this process must wait. Returns when the first wait ends. */
+static int64_t hold_waiting(struct balancer *b, int64_t now_ns)
+{
+    int64_t end_ns = LEASEHOLD_NEVER;
+    for (size_t i = 0; i < b->group_count; i++) {
+        if (now_ns >= b->seats[i].waits_until_ns)
+            continue;
+        b->plan[i].action = BALANCE_HOLD;
+        end_ns = time_min(end_ns, b->seats[i].waits_until_ns);
+    }
+    return end_ns;
+}
+
+static bool goes_first_now(const struct balancer *b, size_t at)
+{
+    return b->seats[at].goes_first && b->plan[at].known && !b->plan[at].valid;
+}
+
+/* Replaces the plan if this process goes first for a group, and is busy with no other one. */
+static void go_first(struct balancer *b)
+{
+    size_t first = 0;
+    while (first < b->group_count && !goes_first_now(b, first))
+        first++;
+    if (first == b->group_count)
+        return;
+
+    for (size_t i = 0; i < b->group_count; i++)
+        if (i != first && b->plan[i].mine != BALANCE_IDLE)
+            return;
+    for (size_t i = 0; i < b->group_count; i++)
+        b->plan[i].action = i == first ? BALANCE_STAND : BALANCE_HOLD;
+}
+
+static void make_plan(struct timer *timer)
+{
+    struct balancer *b = HEAP_OWNER(timer, struct balancer, timer);
+    leasehold_time now = service_now(b->service);
+    if (b->group_count == 0)
+        return;
+    /* Keep the first identity. All groups of the service have the same one, and groups may leave. */
+    if (!b->identity[0])
+        snprintf(b->identity, sizeof b->identity, "%s", election_identity(b->seats[0].election));
+    if (b->roster)
+        look_at_members(b);
+    else
+        know_only_ourselves(b);
+    warn_if_no_member(b);
+    look_at_groups(b, now);
+    balance_step(&b->balance, now.boot_ns, b->identity, b->members, b->member_count, b->plan, b->group_count);
+    go_first(b);
+    int64_t wait_ends_ns = hold_waiting(b, now.boot_ns);
+    b->carried_out = 0;
+    timers_set(&b->service->timers, &b->timer, time_min(balance_deadline(&b->balance), wait_ends_ns));
+}
+
+leasehold_group *balancer_next(struct balancer *b, struct election_event *ret)
+{
+    /* First the groups that hold back or resign, then those that campaign. In this order there are never more campaigns than the plan
+     * allows. */
+    while (b->carried_out < 2 * b->group_count) {
+        bool campaigns = b->carried_out >= b->group_count;
+        size_t i = b->carried_out++ % b->group_count;
+        struct balancer_seat *seat = &b->seats[i];
+        if (!seat->retired && (b->plan[i].action == BALANCE_STAND) == campaigns &&
+            event_for(seat->election, b->plan[i].action, &seat->held, ret))
+            return seat->group;
+    }
+    return NULL;
+}
+
+void balancer_touch(struct balancer *b)
+{
+    timers_set(&b->service->timers, &b->timer, service_now(b->service).boot_ns);
+}
+
+/* ---- groups of the balancer ---- */
+
+int balancer_new(leasehold_service *s, struct balancer **ret)
+{
+    struct balancer *b = calloc(1, sizeof *b);
+    if (!b)
+        return LEASEHOLD_ERR_MEMORY;
+    bool one = strcmp(options_value(s->options, SETTING_BALANCE), "one") == 0;
+    b->service = s;
+    b->timer.fn = make_plan;
+    balance_init(&b->balance,
+                 &(struct balance_settings){ .retry_period_ns = options_number(s->options, SETTING_RETRY_PERIOD), .at_most = one });
+    int error = options_value(s->options, SETTING_SELECTOR)[0] ? roster_follow(s, &b->timer, &b->roster) : 0;
+    if (error < 0) {
+        balancer_free(b);
+        return error;
+    }
+    *ret = b;
+    return 0;
+}
+
+struct balancer *balancer_free(struct balancer *b)
+{
+    if (!b)
+        return NULL;
+    BUG_UNLESS(b->group_count == 0);
+    timers_set(&b->service->timers, &b->timer, LEASEHOLD_NEVER);
+    if (b->roster)
+        roster_unfollow(b->roster);
+    member_set_unref(b->set);
+    free(b->members);
+    free(b);
+    return NULL;
+}
+
+bool balancer_join(struct balancer *b, leasehold_group *g, const char *name, const struct election *election,
+                   const struct election *base_group)
+{
+    balancer_leave(b, g); /* a retired group can come back */
+    if (b->group_count == BALANCE_GROUPS_MAX)
+        return false;
+    size_t at = b->group_count++;
+    b->seats[at] = (struct balancer_seat){ .group = g, .name = name, .election = election, .base_group = base_group, .held = true };
+    b->plan[at] = (struct balance_group){ .action = BALANCE_HOLD };
+    b->carried_out = 2 * b->group_count; /* the rest of the old plan is dropped */
+    balancer_touch(b);
+    return true;
+}
+
+bool balancer_has(const struct balancer *b, const leasehold_group *g)
+{
+    size_t at = seat_of(b, g);
+    return at < b->group_count && !b->seats[at].retired;
+}
+
+bool balancer_holds(const struct balancer *b, const leasehold_group *g)
+{
+    size_t at = seat_of(b, g);
+    return at < b->group_count && b->seats[at].held;
+}
+
+void balancer_steer(struct balancer *b, const leasehold_group *g, bool goes_first, int64_t wait_ns)
+{
+    size_t at = seat_of(b, g);
+    if (at == b->group_count)
+        return;
+    b->seats[at].goes_first = goes_first;
+    b->seats[at].waits_until_ns = time_sum(service_now(b->service).boot_ns, wait_ns);
+    balancer_touch(b);
+}
+
+void balancer_retire(struct balancer *b, const leasehold_group *g)
+{
+    size_t at = seat_of(b, g);
+    if (at < b->group_count)
+        b->seats[at].retired = true;
+    balancer_touch(b);
+}
+
+void balancer_leave(struct balancer *b, const leasehold_group *g)
+{
+    size_t at = seat_of(b, g);
+    if (at < b->group_count)
+        leave(b, at);
+    balancer_touch(b);
+}

@@ -1,0 +1,159 @@
+/* The data of a cluster, its views and its listeners, and the functions that its source files share.
+ *
+ * A cluster is a layer over the public functions of <leasehold/leasehold.h>, and uses no other part of the library. It does not decide when
+ * to renew or when to stop leading: the service does that, on its own thread.
+ *
+ * One mutex guards a cluster. No thread holds it while it waits or while it calls a listener. A thread that also needs the lock of the
+ * service takes the mutex first. The listeners' thread makes every call of a listener and does all work that may take long. The other
+ * threads change a view and put it into that thread's queue (cluster_make_due()). */
+#ifndef LEASEHOLD_CLUSTER_INTERNAL_H
+#define LEASEHOLD_CLUSTER_INTERNAL_H
+
+#include <leasehold/cluster.h>
+#include <pthread.h>
+#include <stdatomic.h>
+
+#include "base/message.h"
+
+enum {
+    CLUSTER_VIEWS_MAX = 10000,
+    CLUSTER_BUCKETS = 256,
+    CLUSTER_EVENTS_A_TURN = 4096, /* the most events that the listeners' thread reads before it calls a listener */
+    CLUSTER_RETRY_MS = 1000,      /* pause before the library retries to open a group or a roster */
+    VIEW_LISTENERS_MAX = 1000,
+    VIEW_IDENTITY_BYTES = 256,
+};
+
+struct leasehold_cluster {
+    pthread_mutex_t mutex;
+    pthread_cond_t changed; /* signalled when a listener has returned, or when the queue of views is empty */
+    size_t references;      /* held by users of the cluster, and one for each reference to a view */
+    leasehold_service *service;
+    int service_fd, wake_fd;
+    pthread_t thread;        /* the listeners' thread */
+    _Atomic bool stop_asked; /* set by leasehold_cluster_stop(), without the mutex; cluster_apply_stop() then stops the views */
+    bool on, quit;
+    bool detached;        /* the last reference was dropped within a listener, so the listeners' thread frees the cluster */
+    uint64_t retry_ms;    /* time (CLOCK_MONOTONIC) at which to put all views into the queue; 0: never */
+    bool lock_of_one;     /* the setting lock-name names a Lease, which has room for one group */
+    uint64_t handling_id; /* the listener that runs; 0: none */
+    uint64_t last_id;
+    leasehold_view *views[CLUSTER_BUCKETS];
+    size_t view_count;
+    size_t campaigns; /* groups of all views that have not closed yet */
+    leasehold_view *due, **due_last;
+    leasehold_roster *roster; /* shared by all views; NULL while no view follows the members */
+    size_t followers;
+    leasehold_members *members;  /* NULL: the server has sent no list yet */
+    uint64_t members_generation; /* counts the changes of `members`; not 0 if there are members */
+    char error[MESSAGE_MAX];     /* written while a call fails; cluster_result() moves it into `failure` */
+    struct {
+        char text[MESSAGE_MAX];
+        pthread_t thread; /* the one whose call has failed */
+    } failure;
+};
+
+/* One group of a view, from leasehold_group_open() until the group has closed. It is freed a little later if a thread reads it without the
+ * mutex. */
+struct campaign {
+    leasehold_view *view;
+    leasehold_group *group;
+    uint64_t terms_before; /* terms of earlier groups of this view: the view continues their numbers */
+    bool closing;
+    struct campaign *next_retired;
+};
+
+/* A listener. The fields `reported…` have the state of its last call, so that only a new state is reported. */
+struct listener {
+    struct listener *next;
+    uint64_t id;
+    struct leasehold_listener calls;
+    void *user;
+    bool reported, reported_local;
+    char reported_leader[VIEW_IDENTITY_BYTES];
+    uint64_t reported_members; /* the members_generation of its last call */
+    uint64_t owes_term;        /* the term that the listener was called for and whose end it has not handled yet; 0: none */
+    bool leaving;              /* the view has no users any more: free the listener when it has handled the end of its term */
+    bool removed;              /* removed while it was running: free it when it has returned */
+};
+
+struct leasehold_view {
+    leasehold_cluster *cluster;
+    leasehold_view *next_in_bucket, *next_due;
+    bool is_due;
+    size_t references; /* held by users; when there are none, the view closes its group and is freed */
+    bool on;
+    bool wants_members, follows;
+    struct campaign *campaign;
+    _Atomic(struct campaign *) published; /* the campaign for readers without the mutex; NULL if there is none, or if it is closing */
+    _Atomic uint32_t readers;             /* threads that use `published` at this moment */
+    struct campaign *retired;
+    uint64_t term; /* the latest term, as the view counts */
+    bool leading;  /* true from reading STARTED_LEADING until reading the end of that term */
+    bool stop_asked, outstanding;
+    uint64_t stop_by_ns;
+    char leader[VIEW_IDENTITY_BYTES];
+    struct listener *listeners;
+    size_t listener_count;
+    char identity[VIEW_IDENTITY_BYTES];
+    char name[];
+};
+
+/* The files are in the order of their calls: each calls only functions of the files above it. The caller of each function holds the mutex,
+ * unless the function says otherwise. */
+
+/* ---- state.c ---- */
+
+/* Returns true in a forked child. Needs no mutex, and can be called in signal handlers. */
+bool cluster_is_forked(const leasehold_cluster *c);
+void cluster_unlock(leasehold_cluster *c);
+/* Ends a public function: stores the message about its error for leasehold_cluster_error(), from c->error or else from
+ * leasehold_strerror(), and unlocks the mutex. If `result` is not negative, removes the message, unless it is about a call of another
+ * thread, which may not have read it yet. Returns `result`. */
+int cluster_result(leasehold_cluster *c, int result);
+/* Stores the message about `error`, which a function of the service has just returned. Returns `error`. */
+int cluster_fail(leasehold_cluster *c, int error);
+/* Wake the listeners' thread: cluster_wake() at once, cluster_retry() after CLUSTER_RETRY_MS. cluster_wake() needs no mutex, and can be
+ * called in signal handlers. */
+void cluster_wake(leasehold_cluster *c);
+void cluster_retry(leasehold_cluster *c);
+/* Puts the view into the queue of the listeners' thread, which then checks whether a listener must be called. */
+void cluster_make_due(leasehold_view *v);
+uint64_t cluster_now_ms(void);
+/* Returns true if the caller is a listener, which runs on the listeners' thread. */
+bool cluster_is_handling(const leasehold_cluster *c);
+void cluster_each_view(leasehold_cluster *c, void (*fn)(leasehold_view *v));
+/* Returns NULL if there is no view of this name. */
+leasehold_view *cluster_find_view(leasehold_cluster *c, const char *name);
+void cluster_add_view(leasehold_cluster *c, leasehold_view *v);
+void cluster_remove_view(leasehold_cluster *c, leasehold_view *v);
+
+/* ---- view.c ---- */
+
+/* Opens the group of the view if the view and its cluster are started, and closes it if not. Does the same with the members. Errors: as
+ * leasehold_group_open(); the listeners' thread then retries. */
+int view_adjust(leasehold_view *v);
+/* Starts or stops all views. Returns the first error of view_adjust(). */
+int cluster_switch(leasehold_cluster *c, bool on);
+/* Stops all views if leasehold_cluster_stop() was called since the last time. */
+void cluster_apply_stop(leasehold_cluster *c);
+/* Begins a public function: locks the mutex, which the caller must not hold, and calls cluster_apply_stop(). Returns 0, or
+ * LEASEHOLD_ERR_FORKED without locking it, or LEASEHOLD_ERR_ARGUMENT if `c` is NULL. */
+int cluster_lock(leasehold_cluster *c);
+/* Stores the message about an argument of this name that is wrong. Returns LEASEHOLD_ERR_ARGUMENT. */
+int cluster_refuse(leasehold_cluster *c, const char *argument);
+/* Updates the views from one event of the service. */
+void view_event(leasehold_cluster *c, const leasehold_event *e);
+/* Calls leasehold_group_work_stopped() if no listener has work any more. */
+void view_confirm(leasehold_view *v);
+/* Frees the closed groups of the view, unless a thread is reading one at this moment. */
+void view_reap(leasehold_view *v);
+/* Removes a view from the cluster and frees it, its groups and its listeners. */
+void view_free(leasehold_view *v);
+
+/* ---- listener.c ---- */
+
+/* Runs the listeners' thread until the cluster ends. Releases the mutex while it calls a listener and while it waits. */
+void listener_work(leasehold_cluster *c);
+
+#endif

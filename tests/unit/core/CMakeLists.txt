@@ -1,2 +1,0 @@
-leasehold_unit_test(core terms)
-leasehold_unit_test(core warned)

@@ -1,0 +1,2 @@
+leasehold_unit_test(service_state terms)
+leasehold_unit_test(service_state warned)
