@@ -33,7 +33,7 @@ static void tell_work(struct model_process *p, int64_t now, const struct electio
         p->work.stopping = true;
         if (u->kill_at.boot_ns < p->work.kill_ns)
             p->work.kill_ns = u->kill_at.boot_ns;
-        if (u->kill_work)
+        if (u->must_kill)
             model_work_end(&p->work);
     }
     if (u->started_leading) {

@@ -178,7 +178,7 @@ static void order_work(struct world *w, int who)
                                 .token = u->token,
                                 .stop_at = u->stop_at,
                                 .kill_at = u->kill_at.boot_ns,
-                                .kill = u->kill_work,
+                                .kill = u->must_kill,
                                 .asked_for = u->reason == ELECTION_REASON_RESIGNED || u->reason == ELECTION_REASON_CLOSED };
     struct fact f = { .who = who,
                       .term = u->term,
@@ -189,7 +189,7 @@ static void order_work(struct world *w, int who)
     order.pause = w->menu.has[MENU_PAUSE] && who % 2 == 0 && !p->settings.shared_object && u->reason == ELECTION_REASON_RENEW_DEADLINE;
     if (u->stop_work) {
         f.kind = FACT_STOP;
-        f.flag = u->kill_work;
+        f.flag = u->must_kill;
         world_report(w, 0, &f);
         c->published.ended = true;
         work_stop(w, who, 0, &order);

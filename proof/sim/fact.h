@@ -24,7 +24,7 @@ enum fact_kind {
     FACT_EXTENDED,    /* the term was extended: the same fields; flag: the published term was already over when this was decided */
     FACT_PROMISED,    /* `who` has promised to the leader `nonce`; flag: the service, not the simulator, notices a silent watch */
     FACT_WITHDRAWS,   /* `who` has given up a seat as an heir or a term, or was asked to end */
-    FACT_STOP,        /* stop_work: reason; flag: kill_work */
+    FACT_STOP,        /* stop_work: reason; flag: must_kill */
     FACT_STOPPED,     /* stopped_leading */
     FACT_TOLD,        /* the service reported an event, made at `decided`; identity: the new leader ("" for none), NULL for other events */
     FACT_WORK_BEGINS, /* a worker of (who, term) starts to run */

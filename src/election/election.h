@@ -213,9 +213,9 @@ enum election_warning {
 struct election_update {
     /* 1. Control the work, and report changes. */
     bool stop_work;              /* ask the work of `term` to stop; it must be dead at kill_at; set again when the reason changes */
-    bool kill_work;              /* with stop_work: kill the work now, since another candidate may already lead */
+    bool must_kill;              /* with stop_work: kill the work now, since another candidate may already lead */
     bool stopped_leading;        /* the term is over: its work has ended, or never began */
-    bool paused;                 /* the term waits with frozen work; `resumed`, or stop_work with kill_work, follows */
+    bool paused;                 /* the term waits with frozen work; `resumed`, or stop_work with must_kill, follows */
     bool resumed;                /* the paused term goes on: its work may run again while now < stop_at */
     bool started_leading;        /* term `term` has begun: work may run while now < stop_at */
     bool extended;               /* stop_at and kill_at of `term` are later now; also possible while work stops on request */

@@ -90,10 +90,10 @@ static void stop(struct election *e, leasehold_time now, enum election_state nex
     update->stop_work = true;
 }
 
-static void kill_work(struct election *e, struct election_update *update)
+static void demand_kill(struct election *e, struct election_update *update)
 {
     e->term.stopping_since_ns = 0;
-    update->kill_work = true;
+    update->must_kill = true;
 }
 
 /* The next work will probably need as long to stop as the slowest one so far, and gets twice that time. */
@@ -114,7 +114,7 @@ void term_end(struct election *e, leasehold_time now, enum election_reason reaso
     /* Another candidate may already lead. So the work gets no time to stop: it is killed now. */
     e->term.stop_at = time_earlier(e->term.stop_at, now);
     e->term.kill_at = time_earlier(e->term.kill_at, now);
-    kill_work(e, update);
+    demand_kill(e, update);
 }
 
 /* With --outlive no candidate creates a deleted lock, and all wait for a lease on a new one. So work that is already stopping may use the
@@ -180,7 +180,7 @@ static void release(struct election *e, leasehold_time now)
 static void kill_frozen(struct election *e, leasehold_time now, struct election_update *update)
 {
     stop(e, now, ELECTION_STOPPING, e->goal == ELECTION_TO_CLOSE ? ELECTION_REASON_CLOSED : ELECTION_REASON_RESIGNED, update);
-    kill_work(e, update);
+    demand_kill(e, update);
 }
 
 void term_leave(struct election *e, leasehold_time now, enum election_goal goal, struct election_update *update)

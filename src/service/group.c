@@ -89,7 +89,7 @@ static void report_stop_work(leasehold_group *g, const struct election_update *u
     struct event_term *t = g->events.term;
     BUG_UNLESS(t && t->number == u->term);
     t->stop_work.reason = (int)u->reason;
-    t->stop_work.must_kill = u->kill_work;
+    t->stop_work.must_kill = u->must_kill;
     t->stop_work.stop_by_ns = u->kill_at.boot_ns;
     service_report(g->service, &t->stop_work);
 }

@@ -102,7 +102,7 @@ static void on_turn(struct keeper *k, const struct supervisor_message *m)
     control_send(k->control_fd, CONTROL_LOG, 0,
                  "the worker has closed the descriptor in LEASEHOLD_TURN_FD, so it cannot learn of its turn: killing it");
     k->spent_term = m->term;
-    keeper_step(k, KEEPER_LOSS_NOW);
+    keeper_step(k, KEEPER_MUST_KILL);
 }
 
 static void on_stop(struct keeper *k, const struct supervisor_message *m)
@@ -174,13 +174,13 @@ static void on_message(struct keeper *k, const struct supervisor_message *m)
         else if (m->term > k->spent_term) /* a START of this term that arrives later is refused */
             k->spent_term = m->term;
         break;
-    case SUPERVISOR_KILL:
+    case SUPERVISOR_MUST_KILL:
         if (m->term > k->spent_term)
             k->spent_term = m->term;
         if (ours) {
             k->lost = true;
             k->reason = (enum supervisor_reason)m->reason;
-            keeper_step(k, KEEPER_LOSS_NOW);
+            keeper_step(k, KEEPER_MUST_KILL);
         }
         break;
     case SUPERVISOR_DONE:

@@ -63,7 +63,7 @@ struct keeper {
     bool lost;                      /* the work of this term ends because the lease was lost */
     int wait_status;                /* of CMD, as from waitpid(2) */
     enum supervisor_outcome outcome;
-    enum supervisor_reason reason; /* from the elector's newest STOP or KILL */
+    enum supervisor_reason reason; /* from the elector's newest STOP or MUST_KILL */
     bool has_reported_kill;        /* LOG_EVENT_KILLED was sent for this term */
     bool has_reported_refusal;     /* so was the warning that a process of the work cannot be signalled */
     int64_t signalled_at;          /* when CMD got the stop signal; 0: not yet */

@@ -46,7 +46,7 @@ static enum supervisor_reason reason_of(const struct keeper *k, enum keeper_even
     switch (event) {
     case KEEPER_REQUEST:
     case KEEPER_LOSS:
-    case KEEPER_LOSS_NOW:
+    case KEEPER_MUST_KILL:
         return k->reason;
     case KEEPER_TERM_OVER:
         return SUPERVISOR_REASON_RENEW_DEADLINE;
@@ -463,7 +463,7 @@ static void carry_out(struct keeper *k, const struct keeper_cell *cell, enum kee
         tree_signal(k->proc_fd, getpid(), NULL, k->options->stop_signal);
         report_refusal(k, tree_take_refusal());
     }
-    if (orders & KEEPER_KILL) {
+    if (orders & KEEPER_SWEEP) {
         keeper_sweep(k, now);
         report_kill(k, event);
     }

@@ -4,10 +4,11 @@
 
 #include "base/bug.h"
 
-#define ROW(start, exec_ok, exec_late, exec_error, cmd_exited, tree_gone, tree_gone_once, cleanup_due, request, loss, loss_now, term_over, \
-            grace_over, kill_at, asked, asked_again, elector_done, elector_lost, parent_lost, pause, frozen, not_frozen, resume)           \
+#define ROW(start, exec_ok, exec_late, exec_error, cmd_exited, tree_gone, tree_gone_once, cleanup_due, request, loss, must_kill,           \
+            term_over, grace_over, kill_at, asked, asked_again, elector_done, elector_lost, parent_lost, pause, frozen, not_frozen,        \
+            resume)                                                                                                                        \
     {                                                                                                                                      \
-        start, exec_ok, exec_late, exec_error, cmd_exited, tree_gone, tree_gone_once, cleanup_due, request, loss, loss_now, term_over,     \
+        start, exec_ok, exec_late, exec_error, cmd_exited, tree_gone, tree_gone_once, cleanup_due, request, loss, must_kill, term_over,    \
             grace_over, kill_at, asked, asked_again, elector_done, elector_lost, parent_lost, pause, frozen, not_frozen, resume            \
     }
 #define TABLE(waiting, starting, running, paused, losing, killing, draining, killing_last, cleaning, cleaning_last, releasing, finished)   \
@@ -27,7 +28,7 @@ enum {
     FORK = KEEPER_FORK,
     SIGNAL_CMD = KEEPER_SIGNAL_CMD,
     SIGNAL_REST = KEEPER_SIGNAL_REST,
-    KILL = KEEPER_KILL,
+    SWEEP = KEEPER_SWEEP,
     GRACE_STOP = KEEPER_GRACE_STOP,
     GRACE_DRAIN = KEEPER_GRACE_DRAIN,
     GRACE_RELEASE = KEEPER_GRACE_RELEASE,
@@ -72,7 +73,7 @@ enum {
     /* cleanup due  */ CELL(CLEANING, CLEAN_UP, CLEANED, 0), \
     /* request      */ GO(WAITING, 0), \
     /* loss         */ GO(WAITING, 0), \
-    /* loss now     */ GO(WAITING, 0), \
+    /* must kill    */ GO(WAITING, 0), \
     /* term over    */ GO(WAITING, 0), \
     /* grace over   */ GO(WAITING, 0), \
     /* kill at      */ GO(WAITING, 0), \
@@ -91,23 +92,23 @@ enum {
 #define STARTING_ROW ROW( \
     /* start        */ GO(STARTING, REFUSE), \
     /* exec ok      */ GO(RUNNING, SEND_STARTED), \
-    /* exec late    */ CELL(KILLING, KILL, LATE, 0), \
-    /* exec error   */ CELL(KILLING_LAST, KILL, FAILED, OF_ERROR), \
+    /* exec late    */ CELL(KILLING, SWEEP, LATE, 0), \
+    /* exec error   */ CELL(KILLING_LAST, SWEEP, FAILED, OF_ERROR), \
     /* cmd exited   */ CELL(DRAINING, SEND_EXITED | SIGNAL_REST | GRACE_STOP, ENDED, OF_CMD), \
     /* tree gone    */ CELL(RELEASING, SEND_STOPPED | GRACE_RELEASE, ENDED, OF_CMD), \
     /* ... once     */ CELL(RELEASING, SEND_STOPPED | GRACE_RELEASE, ENDED, OF_CMD), \
     /* cleanup due  */ CELL(CLEANING_LAST, CLEAN_UP, ENDED, OF_CMD), \
     /* request      */ CELL(LOSING, SIGNAL_CMD | GRACE_DRAIN, STOPPED, 0), \
     /* loss         */ CELL(LOSING, SIGNAL_CMD | GRACE_STOP, STOPPED, 0), \
-    /* loss now     */ CELL(KILLING, KILL, KILLED, 0), \
+    /* must kill    */ CELL(KILLING, SWEEP, KILLED, 0), \
     /* term over    */ CELL(LOSING, SIGNAL_CMD | GRACE_STOP, OVERDUE, 0), \
     /* grace over   */ GO(STARTING, 0), \
-    /* kill at      */ CELL(KILLING, KILL, OVERDUE, 0), \
+    /* kill at      */ CELL(KILLING, SWEEP, OVERDUE, 0), \
     /* asked        */ CELL(DRAINING, SIGNAL_CMD | GRACE_DRAIN | SEND_ASKED, STOPPED, OF_CMD), \
-    /* asked again  */ CELL(KILLING_LAST, KILL | SEND_ASKED, KILLED, OF_CMD), \
+    /* asked again  */ CELL(KILLING_LAST, SWEEP | SEND_ASKED, KILLED, OF_CMD), \
     /* elector done */ CELL(DRAINING, SIGNAL_CMD | GRACE_STOP, STOPPED, OF_ELECTOR), \
     /* elector lost */ CELL(DRAINING, SIGNAL_CMD | GRACE_STOP, STOPPED, AGAIN), \
-    /* parent lost  */ CELL(KILLING_LAST, KILL, KILLED, OF_CMD), \
+    /* parent lost  */ CELL(KILLING_LAST, SWEEP, KILLED, OF_CMD), \
     /* pause        */ CELL(LOSING, SIGNAL_CMD | GRACE_STOP, STOPPED, 0), \
     /* frozen       */ GO(STARTING, 0), \
     /* not frozen   */ GO(STARTING, 0), \
@@ -124,15 +125,15 @@ enum {
     /* cleanup due  */ CELL(CLEANING_LAST, CLEAN_UP, ENDED, OF_CMD), \
     /* request      */ CELL(LOSING, SIGNAL_CMD | GRACE_DRAIN, STOPPED, 0), \
     /* loss         */ CELL(LOSING, SIGNAL_CMD | GRACE_STOP, STOPPED, 0), \
-    /* loss now     */ CELL(KILLING, KILL, KILLED, 0), \
+    /* must kill    */ CELL(KILLING, SWEEP, KILLED, 0), \
     /* term over    */ CELL(LOSING, SIGNAL_CMD | GRACE_STOP, OVERDUE, 0), \
     /* grace over   */ GO(RUNNING, 0), \
-    /* kill at      */ CELL(KILLING, KILL, OVERDUE, 0), \
+    /* kill at      */ CELL(KILLING, SWEEP, OVERDUE, 0), \
     /* asked        */ CELL(DRAINING, SIGNAL_CMD | GRACE_DRAIN | SEND_ASKED, STOPPED, OF_CMD), \
-    /* asked again  */ CELL(KILLING_LAST, KILL | SEND_ASKED, KILLED, OF_CMD), \
+    /* asked again  */ CELL(KILLING_LAST, SWEEP | SEND_ASKED, KILLED, OF_CMD), \
     /* elector done */ CELL(DRAINING, SIGNAL_CMD | GRACE_STOP, STOPPED, OF_ELECTOR), \
     /* elector lost */ CELL(DRAINING, SIGNAL_CMD | GRACE_STOP, STOPPED, AGAIN), \
-    /* parent lost  */ CELL(KILLING_LAST, KILL, KILLED, OF_CMD), \
+    /* parent lost  */ CELL(KILLING_LAST, SWEEP, KILLED, OF_CMD), \
     /* pause        */ GO(PAUSED, FREEZE), \
     /* frozen       */ GO(RUNNING, 0), \
     /* not frozen   */ GO(RUNNING, 0), \
@@ -145,21 +146,21 @@ enum {
     /* exec ok      */ GO(PAUSED, 0), \
     /* exec late    */ GO(PAUSED, 0), \
     /* exec error   */ GO(PAUSED, 0), \
-    /* cmd exited   */ CELL(KILLING_LAST, SEND_EXITED | KILL, ENDED, OF_CMD), \
+    /* cmd exited   */ CELL(KILLING_LAST, SEND_EXITED | SWEEP, ENDED, OF_CMD), \
     /* tree gone    */ CELL(RELEASING, SEND_STOPPED | GRACE_RELEASE, ENDED, OF_CMD), \
     /* ... once     */ CELL(RELEASING, SEND_STOPPED | GRACE_RELEASE, ENDED, OF_CMD), \
     /* cleanup due  */ CELL(CLEANING_LAST, CLEAN_UP, ENDED, OF_CMD), \
-    /* request      */ CELL(KILLING, KILL, KILLED, 0), \
-    /* loss         */ CELL(KILLING, KILL, KILLED, 0), \
-    /* loss now     */ CELL(KILLING, KILL, KILLED, 0), \
+    /* request      */ CELL(KILLING, SWEEP, KILLED, 0), \
+    /* loss         */ CELL(KILLING, SWEEP, KILLED, 0), \
+    /* must kill    */ CELL(KILLING, SWEEP, KILLED, 0), \
     /* term over    */ GO(PAUSED, 0), \
-    /* grace over   */ CELL(KILLING, KILL, KILLED, 0), \
-    /* kill at      */ CELL(KILLING, KILL, OVERDUE, 0), \
-    /* asked        */ CELL(KILLING_LAST, KILL | SEND_ASKED, KILLED, OF_CMD), \
-    /* asked again  */ CELL(KILLING_LAST, KILL | SEND_ASKED, KILLED, OF_CMD), \
-    /* elector done */ CELL(KILLING_LAST, KILL, KILLED, OF_ELECTOR), \
-    /* elector lost */ CELL(KILLING_LAST, KILL, KILLED, AGAIN), \
-    /* parent lost  */ CELL(KILLING_LAST, KILL, KILLED, OF_CMD), \
+    /* grace over   */ CELL(KILLING, SWEEP, KILLED, 0), \
+    /* kill at      */ CELL(KILLING, SWEEP, OVERDUE, 0), \
+    /* asked        */ CELL(KILLING_LAST, SWEEP | SEND_ASKED, KILLED, OF_CMD), \
+    /* asked again  */ CELL(KILLING_LAST, SWEEP | SEND_ASKED, KILLED, OF_CMD), \
+    /* elector done */ CELL(KILLING_LAST, SWEEP, KILLED, OF_ELECTOR), \
+    /* elector lost */ CELL(KILLING_LAST, SWEEP, KILLED, AGAIN), \
+    /* parent lost  */ CELL(KILLING_LAST, SWEEP, KILLED, OF_CMD), \
     /* pause        */ GO(PAUSED, SEND_PAUSED), \
     /* frozen       */ GO(PAUSED, SEND_PAUSED | GRACE_PAUSE), \
     /* not frozen   */ CELL(LOSING, SIGNAL_CMD | GRACE_STOP, STOPPED, 0), \
@@ -169,22 +170,22 @@ enum {
     /* start        */ GO(LOSING, REFUSE), \
     /* exec ok      */ GO(LOSING, 0), \
     /* exec late    */ GO(LOSING, 0), \
-    /* exec error   */ CELL(KILLING_LAST, KILL, FAILED, OF_ERROR), \
+    /* exec error   */ CELL(KILLING_LAST, SWEEP, FAILED, OF_ERROR), \
     /* cmd exited   */ GO(LOSING, SIGNAL_REST), \
     /* tree gone    */ GO(WAITING, SEND_STOPPED), \
     /* ... once     */ CELL(RELEASING, SEND_STOPPED | GRACE_RELEASE, 0, ONCE), \
     /* cleanup due  */ GO(CLEANING, CLEAN_UP), \
     /* request      */ GO(LOSING, 0), \
     /* loss         */ GO(LOSING, GRACE_STOP), \
-    /* loss now     */ CELL(KILLING, KILL, KILLED, 0), \
+    /* must kill    */ CELL(KILLING, SWEEP, KILLED, 0), \
     /* term over    */ GO(LOSING, GRACE_STOP), \
-    /* grace over   */ CELL(KILLING, KILL, KILLED, 0), \
-    /* kill at      */ CELL(KILLING, KILL, KILLED, 0), \
+    /* grace over   */ CELL(KILLING, SWEEP, KILLED, 0), \
+    /* kill at      */ CELL(KILLING, SWEEP, KILLED, 0), \
     /* asked        */ CELL(DRAINING, SEND_ASKED, 0, OF_CMD), \
-    /* asked again  */ CELL(KILLING_LAST, KILL | SEND_ASKED, KILLED, OF_CMD), \
+    /* asked again  */ CELL(KILLING_LAST, SWEEP | SEND_ASKED, KILLED, OF_CMD), \
     /* elector done */ CELL(DRAINING, GRACE_STOP, 0, OF_ELECTOR), \
     /* elector lost */ CELL(DRAINING, GRACE_STOP, 0, AGAIN), \
-    /* parent lost  */ CELL(KILLING_LAST, KILL, KILLED, OF_CMD), \
+    /* parent lost  */ CELL(KILLING_LAST, SWEEP, KILLED, OF_CMD), \
     /* pause        */ GO(LOSING, GRACE_STOP), \
     /* frozen       */ GO(LOSING, 0), \
     /* not frozen   */ GO(LOSING, 0), \
@@ -201,7 +202,7 @@ enum {
     /* cleanup due  */ GO(CLEANING, CLEAN_UP), \
     /* request      */ GO(KILLING, 0), \
     /* loss         */ GO(KILLING, 0), \
-    /* loss now     */ GO(KILLING, 0), \
+    /* must kill    */ GO(KILLING, 0), \
     /* term over    */ GO(KILLING, 0), \
     /* grace over   */ GO(KILLING, 0), \
     /* kill at      */ GO(KILLING, 0), \
@@ -219,22 +220,22 @@ enum {
     /* start        */ GO(DRAINING, REFUSE), \
     /* exec ok      */ GO(DRAINING, 0), \
     /* exec late    */ GO(DRAINING, 0), \
-    /* exec error   */ CELL(KILLING_LAST, KILL, FAILED, OF_ERROR), \
+    /* exec error   */ CELL(KILLING_LAST, SWEEP, FAILED, OF_ERROR), \
     /* cmd exited   */ GO(DRAINING, SIGNAL_REST), \
     /* tree gone    */ GO(RELEASING, SEND_STOPPED | GRACE_RELEASE), \
     /* ... once     */ GO(RELEASING, SEND_STOPPED | GRACE_RELEASE), \
     /* cleanup due  */ GO(CLEANING_LAST, CLEAN_UP), \
     /* request      */ GO(DRAINING, 0), \
     /* loss         */ GO(DRAINING, GRACE_STOP), \
-    /* loss now     */ CELL(KILLING_LAST, KILL, KILLED, 0), \
+    /* must kill    */ CELL(KILLING_LAST, SWEEP, KILLED, 0), \
     /* term over    */ GO(DRAINING, GRACE_STOP), \
-    /* grace over   */ CELL(KILLING_LAST, KILL, KILLED, 0), \
-    /* kill at      */ CELL(KILLING_LAST, KILL, KILLED, 0), \
+    /* grace over   */ CELL(KILLING_LAST, SWEEP, KILLED, 0), \
+    /* kill at      */ CELL(KILLING_LAST, SWEEP, KILLED, 0), \
     /* asked        */ CELL(DRAINING, SEND_ASKED, 0, OF_CMD), \
-    /* asked again  */ CELL(KILLING_LAST, KILL, KILLED, OF_CMD), \
+    /* asked again  */ CELL(KILLING_LAST, SWEEP, KILLED, OF_CMD), \
     /* elector done */ CELL(DRAINING, GRACE_STOP, 0, OF_ELECTOR), \
     /* elector lost */ CELL(DRAINING, GRACE_STOP, 0, AGAIN), \
-    /* parent lost  */ CELL(KILLING_LAST, KILL, KILLED, OF_CMD), \
+    /* parent lost  */ CELL(KILLING_LAST, SWEEP, KILLED, OF_CMD), \
     /* pause        */ GO(DRAINING, GRACE_STOP), \
     /* frozen       */ GO(DRAINING, 0), \
     /* not frozen   */ GO(DRAINING, 0), \
@@ -251,7 +252,7 @@ enum {
     /* cleanup due  */ GO(CLEANING_LAST, CLEAN_UP), \
     /* request      */ GO(KILLING_LAST, 0), \
     /* loss         */ GO(KILLING_LAST, 0), \
-    /* loss now     */ GO(KILLING_LAST, 0), \
+    /* must kill    */ GO(KILLING_LAST, 0), \
     /* term over    */ GO(KILLING_LAST, 0), \
     /* grace over   */ GO(KILLING_LAST, 0), \
     /* kill at      */ GO(KILLING_LAST, 0), \
@@ -277,9 +278,9 @@ enum {
     /* cleanup due  */ GO(CLEANING, 0), \
     /* request      */ GO(CLEANING, 0), \
     /* loss         */ GO(CLEANING, 0), \
-    /* loss now     */ GO(CLEANING, 0), \
+    /* must kill    */ GO(CLEANING, 0), \
     /* term over    */ GO(CLEANING, 0), \
-    /* grace over   */ GO(KILLING, KILL), \
+    /* grace over   */ GO(KILLING, SWEEP), \
     /* kill at      */ GO(CLEANING, 0), \
     /* asked        */ CELL(CLEANING_LAST, SEND_ASKED, 0, OF_CMD), \
     /* asked again  */ CELL(CLEANING_LAST, SEND_ASKED, 0, OF_CMD), \
@@ -302,9 +303,9 @@ enum {
     /* cleanup due  */ GO(CLEANING_LAST, 0), \
     /* request      */ GO(CLEANING_LAST, 0), \
     /* loss         */ GO(CLEANING_LAST, 0), \
-    /* loss now     */ GO(CLEANING_LAST, 0), \
+    /* must kill    */ GO(CLEANING_LAST, 0), \
     /* term over    */ GO(CLEANING_LAST, 0), \
-    /* grace over   */ GO(KILLING_LAST, KILL), \
+    /* grace over   */ GO(KILLING_LAST, SWEEP), \
     /* kill at      */ GO(CLEANING_LAST, 0), \
     /* asked        */ CELL(CLEANING_LAST, SEND_ASKED, 0, OF_CMD), \
     /* asked again  */ CELL(CLEANING_LAST, 0, 0, OF_CMD), \
@@ -327,7 +328,7 @@ enum {
     /* cleanup due  */ GO(RELEASING, 0), \
     /* request      */ GO(RELEASING, 0), \
     /* loss         */ GO(RELEASING, 0), \
-    /* loss now     */ GO(RELEASING, 0), \
+    /* must kill    */ GO(RELEASING, 0), \
     /* term over    */ GO(RELEASING, 0), \
     /* grace over   */ GO(FINISHED, 0), \
     /* kill at      */ GO(RELEASING, 0), \
@@ -352,7 +353,7 @@ enum {
     /* cleanup due  */ GO(FINISHED, 0), \
     /* request      */ GO(FINISHED, 0), \
     /* loss         */ GO(FINISHED, 0), \
-    /* loss now     */ GO(FINISHED, 0), \
+    /* must kill    */ GO(FINISHED, 0), \
     /* term over    */ GO(FINISHED, 0), \
     /* grace over   */ GO(FINISHED, 0), \
     /* kill at      */ GO(FINISHED, 0), \

@@ -35,7 +35,7 @@ enum keeper_event {
     KEEPER_CLEANUP_DUE,    /* no process of the work is left, and the command of --cleanup has to run */
     KEEPER_REQUEST,        /* the elector asks to stop the work, and keeps the lease meanwhile */
     KEEPER_LOSS,           /* the elector cannot keep the lease */
-    KEEPER_LOSS_NOW,       /* another leader may already work: kill at once */
+    KEEPER_MUST_KILL,      /* another leader may already work: kill at once */
     KEEPER_TERM_OVER,      /* stop_at has come, and the elector has not sent a STOP */
     KEEPER_GRACE_OVER,     /* the time to stop the work, or to release the lease, is over */
     KEEPER_KILL_AT,        /* kill_at is near */
@@ -56,7 +56,7 @@ enum keeper_order {
     KEEPER_FORK = 1 << 0,          /* arm the kernel timer, start CMD */
     KEEPER_SIGNAL_CMD = 1 << 1,    /* send the stop signal to CMD, with --signal-group to its process group */
     KEEPER_SIGNAL_REST = 1 << 2,   /* send the stop signal to every descendant */
-    KEEPER_KILL = 1 << 3,          /* send SIGKILL to the whole tree, repeatedly until it is gone */
+    KEEPER_SWEEP = 1 << 3,         /* send SIGKILL to the whole tree, repeatedly until it is gone */
     KEEPER_GRACE_STOP = 1 << 4,    /* the grace period is stop_timeout, unless it already ends earlier */
     KEEPER_GRACE_DRAIN = 1 << 5,   /* the grace period is drain_timeout, unless it already ends earlier */
     KEEPER_GRACE_RELEASE = 1 << 6, /* the elector has release_timeout to release the lease */

@@ -15,7 +15,7 @@
  *   the same with --on-outage=pause
  *                              PAUSE                                WORK_PAUSED, or WORK_STOPPED if the work cannot be frozen
  *   resumed                    RESUME                               nothing; WORK_PAUSED if it came too late
- *   kill_work                  KILL                                 WORK_STOPPED, when the whole tree is gone
+ *   must_kill                  MUST_KILL                            WORK_STOPPED, when the whole tree is gone
  *   closed                     DONE                                 nothing
  *
  *   the keeper sends by itself the elector
@@ -51,8 +51,8 @@ enum supervisor_message_kind {
     SUPERVISOR_START,    /* term, kill_at, stop_at, latest_start, start */
     SUPERVISOR_DEADLINE, /* term, kill_at, stop_at: sent after each renewal; if the socket is full, drop it: the next one replaces it */
     SUPERVISOR_STOP,     /* term, stop, kill_at, grace: stop signal now, SIGKILL after the grace period or at kill_at, whichever is first */
-    SUPERVISOR_KILL,     /* term: send SIGKILL now, without a grace period: another leader may already work */
-    SUPERVISOR_DONE,     /* wait_status: the elector ends with this exit status, and sends no more messages */
+    SUPERVISOR_MUST_KILL, /* term: send SIGKILL now, without a grace period: another leader may already work */
+    SUPERVISOR_DONE,      /* wait_status: the elector ends with this exit status, and sends no more messages */
     /* keeper to elector */
     SUPERVISOR_WORK_STARTED, /* term: the exec of CMD succeeded */
     SUPERVISOR_CMD_EXITED,   /* term, wait_status: CMD ended by itself, but descendants of it still live and are being stopped */
@@ -76,7 +76,7 @@ enum supervisor_stop {
 };
 
 /* Why work is stopped or killed. Only for the log; log_event.c has the words. The elector sends the reasons up to PROBE_FAILED, with STOP
- * and KILL. */
+ * and MUST_KILL. */
 enum supervisor_reason {
     SUPERVISOR_REASON_NONE = 0,
     SUPERVISOR_REASON_RENEW_DEADLINE, /* the lease could not be renewed in time */
@@ -99,7 +99,7 @@ enum supervisor_outcome {
     SUPERVISOR_OUTCOME_NONE = 0,
     SUPERVISOR_ENDED,               /* CMD ended by itself; run_ends is set */
     SUPERVISOR_STOPPED,             /* stopped after a STOP, or because the user asked */
-    SUPERVISOR_KILLED,              /* killed after a KILL, after the grace period, or by a second TERM */
+    SUPERVISOR_KILLED,              /* killed after a MUST_KILL, after the grace period, or by a second TERM */
     SUPERVISOR_OVERDUE,             /* stop_at or kill_at came without a message from the elector: the keeper stopped or killed the work */
     SUPERVISOR_NOT_STARTED_LATE,    /* not executed: latest_start had passed. Renew, then send START for the same term again */
     SUPERVISOR_NOT_STARTED_STALE,   /* not executed: the term is old, other work is running, or the run is ending */
@@ -133,7 +133,7 @@ struct supervisor_message {
     int64_t latest_start_boot_ns;  /* no exec after this time: less than half of the renew deadline would be left; 0: no such limit */
     int64_t grace_ns;              /* with STOP: the grace period; 0: the option for this kind of stop */
     uint32_t run_ends;             /* with WORK_STOPPED: 1 if the keeper will start no more work */
-    uint32_t reason;               /* enum supervisor_reason, with STOP and KILL */
+    uint32_t reason;               /* enum supervisor_reason, with STOP and MUST_KILL */
     struct supervisor_start start; /* with START */
 };
 

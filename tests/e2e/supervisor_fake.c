@@ -175,7 +175,7 @@ static int64_t act(struct elector *e)
         m.kind = SUPERVISOR_STOP;
         m.stop = SUPERVISOR_STOP_REQUEST;
     } else if (strcmp(what, "kill") == 0) {
-        m.kind = SUPERVISOR_KILL;
+        m.kind = SUPERVISOR_MUST_KILL;
         e->silent = true;
     } else if (strcmp(what, "silent") == 0) {
         e->silent = true;
@@ -185,7 +185,7 @@ static int64_t act(struct elector *e)
     } else if (strcmp(what, "return") == 0) {
         return e->settings->return_code;
     } else if (strcmp(what, "old") == 0) { /* words of other terms, which must change nothing */
-        m.kind = SUPERVISOR_KILL;
+        m.kind = SUPERVISOR_MUST_KILL;
         m.term = e->term + 7;
         supervisor_send(e->fd, &m);
         m.kind = SUPERVISOR_DEADLINE;

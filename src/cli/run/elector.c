@@ -239,8 +239,8 @@ static void stop(struct elector *x, int reason)
     /* Only work that is known to run can be paused. */
     bool runs = x->answer_by_ns == INT64_MAX && x->waiting_term != m.term;
     bool can_pause = x->config->supervisor.pause && runs && x->stopped_term != m.term;
-    if (x->lease_set.urgency == LEASE_SET_AT_ONCE)
-        m.kind = SUPERVISOR_KILL;
+    if (x->lease_set.urgency == LEASE_SET_MUST_KILL)
+        m.kind = SUPERVISOR_MUST_KILL;
     else if (x->lease_set.urgency == LEASE_SET_AFTER_LOSS && can_pause)
         m.kind = SUPERVISOR_PAUSE;
 
@@ -288,7 +288,7 @@ static void follow_standstill(struct elector *x)
         return;
 
     cli_log("run", "by the hardware clock the lease has expired: this machine was probably paused");
-    x->lease_set.urgency = LEASE_SET_AT_ONCE;
+    x->lease_set.urgency = LEASE_SET_MUST_KILL;
     stop(x, LEASEHOLD_REASON_RENEW_DEADLINE);
 }
 
@@ -332,7 +332,7 @@ static void check_rights(struct elector *x)
 static enum lease_set_urgency urgency_of(const leasehold_event *e)
 {
     if (leasehold_event_must_kill(e))
-        return LEASE_SET_AT_ONCE;
+        return LEASE_SET_MUST_KILL;
     return leasehold_event_reason(e) == LEASEHOLD_REASON_RENEW_DEADLINE ? LEASE_SET_AFTER_LOSS : LEASE_SET_ON_REQUEST;
 }
 

@@ -50,7 +50,7 @@ static enum lease_set_order stop(struct lease_set *set, const struct lease_set_e
     }
 
     /* Frozen work cannot act on a request. */
-    enum lease_set_urgency urgency = set->state == LEASE_SET_FROZEN ? LEASE_SET_AT_ONCE : e->urgency;
+    enum lease_set_urgency urgency = set->state == LEASE_SET_FROZEN ? LEASE_SET_MUST_KILL : e->urgency;
     if (urgency <= set->urgency && set->state == LEASE_SET_WORKING)
         return LEASE_SET_NOTHING; /* the other lease has already asked for it */
     set->urgency = urgency;

@@ -29,7 +29,7 @@ enum lease_set_urgency {
     LEASE_SET_NOT_AT_ALL = 0,
     LEASE_SET_ON_REQUEST, /* the lease is renewed until the work has stopped */
     LEASE_SET_AFTER_LOSS, /* the lease could not be renewed */
-    LEASE_SET_AT_ONCE     /* another candidate may already lead */
+    LEASE_SET_MUST_KILL   /* another candidate may already lead */
 };
 
 struct lease_set_event {

@@ -244,7 +244,7 @@ static void follow_term(leasehold_group *g, const struct election_update *u, int
 
     if (u->stop_work && !own->stopping_since_ns)
         own->stopping_since_ns = now_ns;
-    bool was_asked_to_stop = u->reason != ELECTION_REASON_WORK_ENDED && !u->kill_work && !u->paused;
+    bool was_asked_to_stop = u->reason != ELECTION_REASON_WORK_ENDED && !u->must_kill && !u->paused;
     if (u->stopped_leading && was_asked_to_stop && own->stopping_since_ns)
         rollout_stopped(rollout_of(g), now_ns - own->stopping_since_ns);
     if (u->stopped_leading || !was_asked_to_stop)

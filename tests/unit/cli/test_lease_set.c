@@ -56,7 +56,7 @@ static char step(struct fixture *f, char event)
         e.kind = LEASE_SET_STOP_WORK;
         e.urgency = toupper((unsigned char)event) == 'R'   ? LEASE_SET_ON_REQUEST
                     : toupper((unsigned char)event) == 'D' ? LEASE_SET_AFTER_LOSS
-                                                           : LEASE_SET_AT_ONCE;
+                                                           : LEASE_SET_MUST_KILL;
     }
     /* Each lease is valid for 10 s from the last event that renews it. */
     int64_t until = e.kind == LEASE_SET_STOP_WORK ? f->until[lease] : f->now + 10;

@@ -242,10 +242,10 @@ static inline void assert_seconds(double found, double expected)
         assert_true(S->u.stop_work);                                                                                                       \
         assert_int_equal(S->u.reason, reason_);                                                                                            \
     } while (0)
-#define no_grace() assert_true(S->u.kill_work)
+#define no_grace() assert_true(S->u.must_kill)
 #define grace_until(seconds)                                                                                                               \
     do {                                                                                                                                   \
-        assert_false(S->u.kill_work);                                                                                                      \
+        assert_false(S->u.must_kill);                                                                                                      \
         assert_seconds(stage_seconds(S->u.kill_at), seconds);                                                                              \
     } while (0)
 #define still_leads() assert_true(election_is_leading(&S->e, stage_time(S, S->now_s)))

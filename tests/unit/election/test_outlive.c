@@ -352,7 +352,7 @@ static void work_that_is_stopping_keeps_its_term_when_the_lock_is_deleted(void *
     LEADER_WITH_HEIR();
     AT (4) { closes(); watch_tells_gone(); reads_absent(); assert_false(S->u.stop_work); asks_nothing(); }
     AT (9) { hears(B, 9); assert_false(S->u.extended); asks_nothing(); }
-    AT (13.334) { clock_ticks(); stops(ELECTION_REASON_RENEW_DEADLINE); assert_false(S->u.kill_work); }
+    AT (13.334) { clock_ticks(); stops(ELECTION_REASON_RENEW_DEADLINE); assert_false(S->u.must_kill); }
     AT (14) { work_stops(); asks_nothing(); assert_true(S->u.closed); }
 }
 

@@ -56,7 +56,7 @@ static void killing_begins_with_a_kill_and_never_goes_back(void **unused)
         for (enum keeper_event event = 0; event < KEEPER_EVENTS; event++) {
             const struct keeper_cell *cell = keeper_cell(state, event);
             if (!is_killing(state) && is_killing(cell->next))
-                assert_true(cell->orders & KEEPER_KILL);
+                assert_true(cell->orders & KEEPER_SWEEP);
             if (is_killing(state) && !is_killing(cell->next))
                 assert_true(event == KEEPER_TREE_GONE || event == KEEPER_TREE_GONE_ONCE || event == KEEPER_CLEANUP_DUE);
         }
@@ -103,7 +103,7 @@ static void the_last_work_stays_the_last(void **unused)
 
 static void kill_at_and_a_lost_lease_kill_whatever_works(void **unused)
 {
-    static const enum keeper_event events[] = { KEEPER_KILL_AT, KEEPER_LOSS_NOW, KEEPER_ASKED_AGAIN, KEEPER_PARENT_LOST };
+    static const enum keeper_event events[] = { KEEPER_KILL_AT, KEEPER_MUST_KILL, KEEPER_ASKED_AGAIN, KEEPER_PARENT_LOST };
 
     (void)unused;
     for (enum keeper_state state = 0; state < KEEPER_STATES; state++)
