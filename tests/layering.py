@@ -42,6 +42,7 @@ MAY_INCLUDE: dict[str, set[str]] = {
     "inject": {"base"},
     "cli/common": BELOW_CLI,
     "cli/commands": BELOW_CLI | {"cli/common", "fake/devserver"},
+    "cli/release": BELOW_CLI | {"cli/common", "cli/commands"},
     "cli/run": BELOW_CLI | {"cli/common"},
     "cli/doctor": BELOW_CLI | {"cli/common", "cli/run"},
     "cli/inject": BELOW_CLI | {"cli/common", "cli/run", "inject"},

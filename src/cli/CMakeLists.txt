@@ -4,11 +4,12 @@ leasehold_module(cli
   common/http.c common/list.c common/member_line.c common/repeats.c common/results.c common/session.c common/slots.c common/status_file.c
   common/text.c common/waiting.c
   commands/candidate.c commands/completion.c commands/completion_words.c commands/dev.c commands/install.c commands/members.c
-  commands/release.c commands/resign.c commands/status.c commands/wait.c commands/wait_turn.c commands/watch.c
+  commands/resign.c commands/status.c commands/wait.c commands/wait_turn.c commands/watch.c
   run/config.c run/elector.c run/environment.c run/flags.c run/lease_set.c run/log.c run/once_every.c run/outage.c run/run.c
   run/standstill.c run/vital_attempt.c run/vital_spec.c run/vitals.c run/vitals_runner.c
   doctor/doctor.c doctor/files.c doctor/gather.c doctor/judge.c doctor/lock.c doctor/run.c
   inject/command.c
+  release/children.c release/command.c release/declared.c release/groups.c release/requests.c release/sidecar.c release/wait.c
   DEPENDS module_inject module_library module_service module_supervisor module_devserver module_status_server module_http module_io module_kube module_wire module_election)
 
 add_executable(leasehold-cli main.c)

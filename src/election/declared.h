@@ -1,6 +1,6 @@
 /* An operator declares that the holder is dead: `release --holder-is-dead` (docs/outlive.md, "After a disaster").
  *
- * Here: to which records this applies, how long to wait, and what is written. Not here: requests (src/cli/commands/release.c). */
+ * Here: to which records this applies, how long to wait, and what is written. Not here: requests (src/cli/release/declared.c). */
 #ifndef LEASEHOLD_ELECTION_DECLARED_H
 #define LEASEHOLD_ELECTION_DECLARED_H
 

@@ -1,6 +1,6 @@
 /* Releasing the lock for a process that has ended without doing so itself (docs/safety.md, "Release by proof of death").
  *
- * Here: which record may be released, and what is written. Not here: the proof that the process has ended (src/cli/commands/release.c,
+ * Here: which record may be released, and what is written. Not here: the proof that the process has ended (src/cli/release/,
  * src/io/local_lock.h), and requests. */
 #ifndef LEASEHOLD_ELECTION_RELEASE_H
 #define LEASEHOLD_ELECTION_RELEASE_H

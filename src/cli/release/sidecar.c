@@ -1,0 +1,79 @@
+/* --keep-running: runs beside the candidate, and releases its lease each time it dies. */
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/system.h"
+#include "base/thread.h"
+#include "cli/common/text.h"
+#include "cli/release/internal.h"
+
+struct follower {
+    const char *command, *path;
+    int fd; /* a pipe for struct ended */
+};
+
+/* A thread, because flock(2) blocks. It waits for a candidate, then for the end of that candidate, and reports it. */
+static void *follow(void *user)
+{
+    struct follower *f = user;
+    struct ended ended = { 0 };
+    char message[MESSAGE_MAX], last[MESSAGE_MAX] = "";
+    for (;;) {
+        local_lock_await_claim(f->path, ended.claims.nonces[0]);
+        int result = local_lock_look(f->path, true, &ended.claims, message);
+        ended.free_at = clock_now();
+        if (result == 1 && write(f->fd, &ended, sizeof ended) == (ssize_t)sizeof ended)
+            continue;
+        if (result < 0 && strcmp(last, message) != 0)
+            cli_log(f->command, "%s", message);
+        snprintf(last, sizeof last, "%s", result < 0 ? message : "");
+        nanosleep(&(struct timespec){ .tv_sec = 1 }, NULL);
+    }
+    return NULL;
+}
+
+int release_keep_running(struct release *r, const char *path)
+{
+    static struct follower f; /* the thread runs until the process exits */
+    char message[MESSAGE_MAX];
+    pthread_t thread;
+    int ends[2];
+    if (local_lock_look(path, false, &r->ended.claims, message) < 0 && errno != ENOENT) {
+        cli_log(r->command, "%s", message);
+        return EXIT_FAILED;
+    }
+    text_set_style(r->a->json ? TEXT_JSON : TEXT_DATED);
+    char why[MESSAGE_MAX];
+    r->signal_fd = patience_signal_fd();
+    if (r->signal_fd < 0 || pipe2(ends, O_CLOEXEC) < 0) {
+        cli_log(r->command, "cannot start: %s", system_call_explain(r->signal_fd < 0 ? "signalfd4" : "pipe2", errno, why));
+        return EXIT_FAILED;
+    }
+    r->wake_fd = ends[0];
+    f = (struct follower){ .command = r->command, .path = path, .fd = ends[1] };
+    if (thread_start(follow, &f, &thread) < 0) {
+        cli_log(r->command, "cannot start: %s", system_call_explain("clone3 or clone", errno, why));
+        return EXIT_FAILED;
+    }
+    for (int64_t last_ns = 0;;) {
+        struct pollfd fds[] = { { .fd = ends[0], .events = POLLIN }, { .fd = last_ns ? -1 : r->signal_fd, .events = POLLIN } };
+        if (poll(fds, 2, last_ns ? now_ms_until(last_ns) : -1) < 0)
+            continue;
+        /* The end of the candidate comes first: TERM may come right after it. */
+        struct ended end;
+        bool ended = fds[0].revents && read(ends[0], &end, sizeof end) == (ssize_t)sizeof end;
+        if (ended) {
+            r->ended = end;
+            release_all(r);
+        }
+        /* When the grace period of a Pod runs out, the kubelet sends us TERM a moment before it kills the candidate. */
+        if (r->signalled || last_ns || (fds[1].revents && (ended || local_lock_look(path, false, &r->ended.claims, message) != 0)))
+            return EXIT_OK;
+        if (fds[1].revents)
+            last_ns = now_ns() + LAST_NS;
+    }
+}

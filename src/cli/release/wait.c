@@ -1,0 +1,48 @@
+/* Pauses of a release, and when it is given up. */
+#include <poll.h>
+#include <sys/signalfd.h>
+#include <unistd.h>
+
+#include "cli/common/text.h"
+#include "cli/release/internal.h"
+
+/* After a signal, a release under way gets only a little more time. */
+static void read_signal(struct release *r)
+{
+    struct signalfd_siginfo info;
+    int64_t last_ns = now_ns() + LAST_NS;
+    if (read(r->signal_fd, &info, sizeof info) != (ssize_t)sizeof info || r->signalled)
+        return;
+    r->signalled = true;
+    if (last_ns < r->until_ns)
+        r->until_ns = last_ns;
+}
+
+void release_expect_end(struct release *r, int64_t lease_ns)
+{
+    if (!r->signalled && r->ended.free_at.boot_ns + lease_ns > r->until_ns)
+        r->until_ns = r->ended.free_at.boot_ns + lease_ns;
+}
+
+bool release_rest(struct release *r, int64_t pause_ns)
+{
+    int64_t end_ns = now_ns() + pause_ns;
+    struct pollfd fds[] = { { .fd = r->signal_fd, .events = POLLIN }, { .fd = r->wake_fd, .events = POLLIN } };
+    while (!r->has_news) {
+        int64_t now = now_ns(), left = (end_ns < r->until_ns ? end_ns : r->until_ns) - now;
+        if (left <= 0)
+            return now < r->until_ns;
+        if (poll(fds, 2, (int)(left / NS_PER_MS) + 1) <= 0)
+            continue;
+        if (fds[0].revents)
+            read_signal(r);
+        r->has_news = fds[1].revents != 0;
+    }
+    return false;
+}
+
+void release_complain(const struct release *r, const char *what, const char *why)
+{
+    if (!r->has_news)
+        cli_log(r->command, "%s; %s", what, why);
+}
