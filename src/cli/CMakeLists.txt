@@ -2,7 +2,7 @@
 leasehold_module(cli
   common/api.c common/check.c common/events.c common/file_writer.c common/flags.c common/flags_help.c common/flags_rules.c common/health.c
   common/http.c common/list.c common/member_line.c common/repeats.c common/results.c common/session.c common/slots.c common/status_file.c
-  common/text.c common/waiting.c
+  common/document.c common/log.c common/table.c common/text.c common/waiting.c
   commands/candidate.c commands/completion.c commands/completion_words.c commands/dev.c commands/install.c commands/members.c
   commands/resign.c commands/status.c commands/wait.c commands/wait_turn.c commands/watch.c
   run/config.c run/elector.c run/environment.c run/flags.c run/lease_set.c run/log.c run/once_every.c run/outage.c run/run.c

@@ -15,6 +15,7 @@
 #include "cli/common/events.h"
 #include "cli/common/flags_rules.h"
 #include "cli/common/check.h"
+#include "cli/common/log.h"
 #include "cli/common/text.h"
 #include "cli/doctor/doctor.h"
 #include "cli/inject/command.h"

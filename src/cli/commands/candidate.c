@@ -16,6 +16,7 @@
 #include "cli/common/check.h"
 #include "cli/common/session.h"
 #include "cli/common/status_file.h"
+#include "cli/common/log.h"
 #include "cli/common/text.h"
 #include "status_server/status_server.h"
 #include "status_server/grants.h"
@@ -272,7 +273,7 @@ static int candidate(struct arguments *a, const char *default_http)
     }
     if ((path && !status_file_check(name, path)) || (address && (listening = http_listen(name, address)) < 0))
         return EXIT_USAGE;
-    text_set_style(a->json ? TEXT_JSON : TEXT_DATED);
+    cli_log_set_style(a->json ? CLI_LOG_JSON : CLI_LOG_DATED);
     events_log(a);
     if (!has_reader(1) && !isatty(1)) /* the events go to /dev/null */
         a->options->command.shows_warning_events = false;

@@ -2,9 +2,10 @@
  * After "--" the shell completes CMD like any other command. */
 #include "cli/commands/completion.h"
 
+#include <stdio.h>
 #include <string.h>
 
-#include "cli/common/text.h"
+#include "cli/common/log.h"
 
 static const char bash_script[] =
     "# bash completion for leasehold; printed by `leasehold completion bash`.\n"

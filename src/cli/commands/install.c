@@ -11,7 +11,7 @@
 #include "base/fd.h"
 #include "cli/commands/commands.h"
 #include "cli/common/file_writer.h"
-#include "cli/common/text.h"
+#include "cli/common/log.h"
 
 static int copy(int to, const void *content)
 {

@@ -7,6 +7,9 @@
 #include "cli/common/events.h"
 #include "cli/common/list.h"
 #include "cli/common/member_line.h"
+#include "cli/common/document.h"
+#include "cli/common/log.h"
+#include "cli/common/table.h"
 #include "cli/common/text.h"
 
 enum { FLAG_TIMEOUT, FLAGS };
@@ -64,7 +67,7 @@ static int print_objects(const struct view *v, bool yaml)
 {
     int result = 0;
     for (size_t i = 0; i < leasehold_members_count(v->members) && result == 0; i++)
-        result = (yaml ? text_print_yaml : text_print_json)(member_object(v->members, i, v->shows_leader ? v->holder : NULL));
+        result = (yaml ? document_print_yaml : document_print_json)(member_object(v->members, i, v->shows_leader ? v->holder : NULL));
     return result;
 }
 

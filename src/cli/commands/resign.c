@@ -11,7 +11,7 @@
 #include "cli/commands/commands.h"
 #include "cli/common/api.h"
 #include "cli/common/events.h"
-#include "cli/common/text.h"
+#include "cli/common/log.h"
 #include "roster/leader_pod.h"
 #include "wire/dialect.h"
 #include "wire/handover.h"

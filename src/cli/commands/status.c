@@ -9,6 +9,9 @@
 #include "cli/common/events.h"
 #include "cli/common/list.h"
 #include "cli/common/slots.h"
+#include "cli/common/document.h"
+#include "cli/common/log.h"
+#include "cli/common/table.h"
 #include "cli/common/text.h"
 #include "service/group.h"
 #include "service/lock.h"
@@ -104,10 +107,10 @@ static int print_object(const struct list_row *row, bool yaml)
     if (more)
         json_object_set_new(more, "address", object_text_or_null(valid ? row->address : ""));
     if (row->last_run.start_us)
-        more = text_join(more, pack_last_run(row));
+        more = document_join(more, pack_last_run(row));
     if (row->revisions.nonce)
-        more = text_join(more, pack_revisions(row));
-    return (yaml ? text_print_yaml : text_print_json)(text_join(json, more));
+        more = document_join(more, pack_revisions(row));
+    return (yaml ? document_print_yaml : document_print_json)(document_join(json, more));
 }
 
 static void add_row(struct table *t, const struct list_row *row, bool wide, bool namespaces)

@@ -5,7 +5,7 @@
 #include "cli/commands/commands.h"
 #include "cli/common/events.h"
 #include "cli/common/session.h"
-#include "cli/common/text.h"
+#include "cli/common/log.h"
 #include "wire/handover.h"
 
 enum { FLAG_FOR, FLAG_TIMEOUT, FLAGS };

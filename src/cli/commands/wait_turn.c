@@ -14,6 +14,7 @@
 #include "base/environment.h"
 #include "base/fd.h"
 #include "cli/commands/commands.h"
+#include "cli/common/log.h"
 #include "cli/common/text.h"
 #include "supervisor/supervisor.h"
 

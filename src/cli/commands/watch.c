@@ -8,7 +8,7 @@
 #include "cli/commands/commands.h"
 #include "cli/common/events.h"
 #include "cli/common/list.h"
-#include "cli/common/text.h"
+#include "cli/common/log.h"
 
 enum { FLAG_MEMBERS, FLAGS };
 

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/common/text.h"
+#include "cli/common/log.h"
 #include "kube/exec.h"
 #include "library/connection.h"
 #include "wire/status.h"

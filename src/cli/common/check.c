@@ -6,7 +6,7 @@
 
 #include "base/environment.h"
 #include "cli/common/now.h"
-#include "cli/common/text.h"
+#include "cli/common/log.h"
 #include "io/loop.h"
 #include "io/subprocess.h"
 #include "supervisor/supervisor.h"

@@ -11,6 +11,7 @@
 #include "cli/common/file_writer.h"
 #include "cli/common/member_line.h"
 #include "cli/common/now.h"
+#include "cli/common/log.h"
 #include "cli/common/text.h"
 #include "cli/common/repeats.h"
 #include "wire/event_line.h"
@@ -271,7 +272,7 @@ void events_set_format(int argc, char **argv)
         if (value)
             json = strcmp(value + (*value == '='), "json") == 0;
     }
-    text_set_style(json ? TEXT_JSON : TEXT_PLAIN);
+    cli_log_set_style(json ? CLI_LOG_JSON : CLI_LOG_PLAIN);
 }
 
 void events_log_event(const struct log_event *log_event, const char *detail)
@@ -289,7 +290,7 @@ void events_log_event(const struct log_event *log_event, const char *detail)
     else if (log_event->kind == LOG_EVENT_ENDED)
         snprintf(more, sizeof more, "\"exit_status\":%d", WEXITSTATUS(log_event->wait_status));
     const char *own_holder = start->fencing_token ? start->identity : ""; /* with --warm the worker also runs on standby */
-    text_log(
+    cli_log_about(
         &(struct event_line){
             .event = log_event_name(log_event->kind),
             .group = start->group,

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cli/common/command.h"
+#include "cli/common/log.h"
 #include "cli/common/text.h"
 #include "base/nearest.h"
 #include "base/time_text.h"

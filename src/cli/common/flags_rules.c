@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/common/text.h"
+#include "cli/common/log.h"
 #include "wire/dialect.h"
 
 #define CANDIDATES "run, candidate, sidecar"
@@ -270,6 +270,6 @@ static void print(void *context, bool refuses, const char *message)
 bool flags_rules_check(struct arguments *a)
 {
     if (a->json && a->command->traits & COMMAND_RUNS_LONG)
-        text_set_style(TEXT_JSON); /* the file of settings may have chosen it */
+        cli_log_set_style(CLI_LOG_JSON); /* the file of settings may have chosen it */
     return flags_rules_apply(a, print, a);
 }

@@ -5,7 +5,7 @@
 
 #include "cli/common/events.h"
 #include "cli/common/http.h"
-#include "cli/common/text.h"
+#include "cli/common/log.h"
 #include "httpd/httpd.h"
 #include "status_server/status_server.h"
 

@@ -1,6 +1,6 @@
 #include "cli/common/list.h"
 #include "cli/common/api.h"
-#include "cli/common/text.h"
+#include "cli/common/log.h"
 #include "service/features/once_every_rule.h"
 
 #include <inttypes.h>

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/common/text.h"
+#include "cli/common/document.h"
 #include "roster/leader_pod.h"
 #include "wire/object.h"
 #include "base/time_text.h"
@@ -28,7 +28,7 @@ json_t *member_object(const leasehold_members *members, size_t index, const char
 {
     json_t *leader = holder ? json_boolean(member_leads(holder, leasehold_members_name(members, index))) : json_null();
     json_t *head = json_pack("{s:s}", "event", "member"), *tail = json_pack("{s:o}", "leader", leader);
-    return text_join(text_join(head, object_of(members, index)), tail);
+    return document_join(document_join(head, object_of(members, index)), tail);
 }
 
 /* ---- changes ---- */
@@ -59,5 +59,5 @@ char *members_line(const leasehold_event *e, size_t *ret_size)
         leasehold_roster_namespace(leasehold_event_roster(e)), "selector", leasehold_roster_selector(leasehold_event_roster(e)), "added",
         names.by_difference[LEASEHOLD_MEMBER_ADDED], "removed", names.by_difference[LEASEHOLD_MEMBER_REMOVED], "changed",
         names.by_difference[LEASEHOLD_MEMBER_CHANGED], "members", all, "time", time, "boottime_ns", (json_int_t)leasehold_event_boot_ns(e));
-    return text_json(line, ret_size);
+    return document_json(line, ret_size);
 }

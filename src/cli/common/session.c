@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/signalfd.h>
 #include <unistd.h>
@@ -9,7 +10,7 @@
 #include "base/fd.h"
 #include "base/system.h"
 #include "cli/common/session.h"
-#include "cli/common/text.h"
+#include "cli/common/log.h"
 #include "service_state/events.h"
 #include "library/connection.h"
 #include "status_server/status_server.h"

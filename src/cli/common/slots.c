@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/common/text.h"
+#include "cli/common/log.h"
 #include "service/base_group.h"
 
 bool slots_names(const char *group, int count, const char **ret)

@@ -10,7 +10,8 @@
 #include "base/system.h"
 #include "cli/common/file_writer.h"
 #include "cli/common/now.h"
-#include "cli/common/text.h"
+#include "cli/common/document.h"
+#include "cli/common/log.h"
 #include "settings/options.h"
 #include "wire/object.h"
 
@@ -72,7 +73,7 @@ static json_t *entry_json(const struct status_file *f, const struct entry *e)
                              object_text_or_null(known ? address : ""), "fencing_token", object_text_or_null(own || known ? e->token : ""),
                              "lock_uid", object_text_or_null(e->lock_uid), "term_begin", object_time_or_null(begin_us), "valid_until",
                              object_time_or_null(own ? wall_of(e->until_ns) : 0));
-    return text_join(json, more);
+    return document_join(json, more);
 }
 
 /* Returns all groups, and the one that this process leads. NULL when out of memory. */
@@ -100,7 +101,7 @@ static char *text_of(const struct status_file *f)
     size_t size;
     json_t *json = f->list ? list_json(f) : entry_json(f, &f->entries[0]);
     json_t *more = json_pack("{s:o, s:i}", "observed", object_time_or_null(now_wall_us()), "pid", (int)f->pid);
-    char *text = text_json(text_join(json, more), &size);
+    char *text = document_json(document_join(json, more), &size);
     if (text && asprintf(&line, "%s\n", text) < 0)
         line = NULL;
     free(text);

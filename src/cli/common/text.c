@@ -1,20 +1,11 @@
 #include "cli/common/text.h"
 
-#include <errno.h>
-#include <jansson.h>
-#include <limits.h>
 #include <poll.h>
 #include <signal.h>
-#include <stdarg.h>
-#include <stdbool.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/common/now.h"
-#include "cli/common/file_writer.h"
-#include "wire/event_line.h"
 #include "base/time_text.h"
 
 const char *program_name = "leasehold";
@@ -93,118 +84,7 @@ const char *text_color(FILE *to, enum text_color color)
     return has_colors ? sequences[color] : "";
 }
 
-/* ---- lines on stderr ---- */
-
-static enum text_style style;
-
-void text_set_style(enum text_style wanted)
-{
-    style = wanted;
-}
-
-static char *people_line(const char *command, const struct event_line *about, const char *message, size_t *ret_size)
-{
-    char time[TIME_TEXT_MICRO_SIZE], *line = NULL;
-    FILE *to = open_memstream(&line, ret_size);
-    if (!to)
-        return NULL;
-    time_text_format(about->wall_us, time);
-    if (style == TEXT_DATED)
-        fprintf(to, "%s leasehold%s%s: ", time, command ? " " : "", command ? command : "");
-    else
-        fprintf(to, "%sleasehold%s%s:%s ", text_color(stderr, TEXT_RED), command ? " " : "", command ? command : "",
-                text_color(stderr, TEXT_NO_COLOR));
-    if (about->group && *about->group) {
-        text_put(to, about->group);
-        fputs(": ", to);
-    }
-    text_put(to, message);
-    fputc('\n', to);
-    if (fclose(to) == 0)
-        return line;
-    free(line);
-    return NULL;
-}
-
-/* Returns the JSON object `base` with further members and a newline. Frees `base`. */
-static char *with_members(char *base, const char *more, const char *message, size_t *ret_size)
-{
-    char *line = NULL, *text = NULL;
-    json_t *string = json_string(message);
-    if (string)
-        text = json_dumps(string, JSON_ENCODE_ANY);
-    json_decref(string);
-    size_t size = strlen(base);
-    int length = text ? asprintf(&line, "%.*s%s%s,\"message\":%s}\n", (int)size - 1, base, *more ? "," : "", more, text) : -1;
-    free(text);
-    free(base);
-    if (length < 0)
-        return NULL;
-    *ret_size = (size_t)length;
-    return line;
-}
-
-/* Formats a log line as JSON. Programs need complete objects, so if the line is too long for a single write, the message is truncated, and
- * not the line. */
-static char *json_line(const struct event_line *about, const char *more, const char *message, size_t *ret_size)
-{
-    char *shown = NULL, *line = NULL;
-    size_t size = 0;
-    FILE *to = open_memstream(&shown, &size);
-    if (!to)
-        return NULL;
-    text_put(to, message); /* this also turns it into valid UTF-8 */
-    if (fclose(to) != 0)
-        size = 0;
-    while (size) {
-        char *base = event_line_format(about, ret_size);
-        line = base ? with_members(base, more, shown, ret_size) : NULL;
-        if (!line || *ret_size <= PIPE_BUF)
-            break;
-        free(line);
-        line = NULL;
-        size /= 2;
-        while (size && ((unsigned char)shown[size] & 0xc0) == 0x80)
-            size--;
-        shown[size] = '\0';
-    }
-    free(shown);
-    return line;
-}
-
-static void write_line(const char *command, const struct event_line *about, const char *more, const char *message)
-{
-    int error = errno;
-    size_t size = 0;
-    char *line = style == TEXT_JSON ? json_line(about, more, message, &size) : people_line(command, about, message, &size);
-    if (line && size > PIPE_BUF) {
-        size = PIPE_BUF;
-        line[size - 1] = '\n';
-    }
-    if (line)
-        (void)write_now(STDERR_FILENO, line, size); /* there is no place to report a failure */
-    free(line);
-    errno = error;
-}
-
-void text_log(const struct event_line *about, const char *more, const char *message)
-{
-    write_line(NULL, about, more, message);
-}
-
-void cli_log(const char *command, const char *format, ...)
-{
-    struct event_line about = { .event = "log", .wall_us = now_wall_us(), .boottime_ns = (uint64_t)now_ns() };
-    char *message = NULL;
-    va_list arguments;
-    va_start(arguments, format);
-    int length = vasprintf(&message, format, arguments);
-    va_end(arguments);
-    if (length < 0)
-        return;
-    write_line(command, &about, "", message);
-    free(message);
-}
+/* ---- stdout ---- */
 
 bool text_has_no_reader(void)
 {
@@ -223,55 +103,6 @@ void text_let_signals_end(void)
     pthread_sigmask(SIG_UNBLOCK, &ending, NULL);
 }
 
-/* ---- JSON ---- */
-
-json_t *text_join(json_t *first, json_t *second)
-{
-    if (!first || !second || json_object_update(first, second) < 0) {
-        json_decref(first);
-        first = NULL;
-    }
-    json_decref(second);
-    return first;
-}
-
-char *text_json(json_t *json, size_t *ret_size)
-{
-    char *text = json ? json_dumps(json, JSON_COMPACT | JSON_REAL_PRECISION(15)) : NULL;
-    json_decref(json);
-    *ret_size = text ? strlen(text) : 0;
-    return text;
-}
-
-int text_print_json(json_t *json)
-{
-    size_t size;
-    char *text = text_json(json, &size);
-    if (!text)
-        return -1;
-    printf("%s\n", text);
-    free(text);
-    return 0;
-}
-
-int text_print_yaml(json_t *json)
-{
-    const char *key;
-    json_t *value;
-    if (!json)
-        return -1;
-    puts("---");
-    json_object_foreach(json, key, value)
-    {
-        /* A plain value of JSON means the same in YAML. */
-        char *text = json_dumps(value, JSON_ENCODE_ANY | JSON_REAL_PRECISION(15));
-        printf("%s: %s\n", key, text ? text : "null");
-        free(text);
-    }
-    json_decref(json);
-    return 0;
-}
-
 /* ---- durations ---- */
 
 _Static_assert((int)TEXT_AGE_SIZE >= (int)TIME_TEXT_DURATION_SIZE, "an age has room");
@@ -281,61 +112,4 @@ void text_age(int64_t us, char ret[TEXT_AGE_SIZE])
     int64_t ns = us < 0 ? 0 : us > INT64_MAX / 1000 ? INT64_MAX : us * 1000;
     int64_t unit = ns >= INT64_C(10000000000) ? INT64_C(1000000000) : 1000000;
     time_text_duration_format(ns / unit * unit, ret);
-}
-
-/* ---- tables ---- */
-
-void table_add(struct table *t, const char *cell)
-{
-    if (t->count == t->room) {
-        size_t room = t->room ? t->room * 2 : 64;
-        struct table_cell *cells = realloc(t->cells, room * sizeof *cells);
-        if (!cells) {
-            t->failed = 1;
-            return;
-        }
-        t->cells = cells;
-        t->room = room;
-    }
-    char *copy = strdup(cell);
-    if (!copy)
-        t->failed = 1;
-    else
-        t->cells[t->count++] = (struct table_cell){ .text = copy };
-}
-
-void table_color(struct table *t, enum text_color color)
-{
-    if (t->count > 0)
-        t->cells[t->count - 1].color = color;
-}
-
-static void print_row(const struct table_cell *cells, size_t columns, const size_t *widths, FILE *to)
-{
-    for (size_t i = 0; i < columns; i++) {
-        fputs(cells[i].color ? text_color(to, cells[i].color) : "", to);
-        text_put(to, cells[i].text);
-        fputs(cells[i].color ? text_color(to, TEXT_NO_COLOR) : "", to);
-        if (i + 1 < columns)
-            fprintf(to, "%*s", (int)(widths[i] - text_width(cells[i].text)) + 2, "");
-    }
-    fputc('\n', to);
-}
-
-int table_print(struct table *t, FILE *to)
-{
-    size_t widths[TABLE_COLUMNS_MAX] = { 0 };
-    for (size_t i = 0; i < t->count; i++) {
-        size_t width = text_width(t->cells[i].text);
-        if (width > widths[i % t->columns])
-            widths[i % t->columns] = width;
-    }
-    for (size_t i = 0; i + t->columns <= t->count && !t->failed; i += t->columns)
-        print_row(t->cells + i, t->columns, widths, to);
-    for (size_t i = 0; i < t->count; i++)
-        free(t->cells[i].text);
-    free(t->cells);
-    int result = t->failed ? -1 : 0;
-    *t = (struct table){ .columns = t->columns };
-    return result;
 }

@@ -8,6 +8,8 @@
 #include "cli/doctor/doctor.h"
 #include "cli/common/events.h"
 #include "cli/common/now.h"
+#include "cli/common/document.h"
+#include "cli/common/log.h"
 #include "cli/common/text.h"
 #include "wire/dialect.h"
 #include "base/time_text.h"
@@ -46,9 +48,9 @@ static int print_json(const struct doctor_finding *f, const char *group)
     char time[TIME_TEXT_MICRO_SIZE];
     const char *what = strcmp(f->what, "permissions") == 0 ? "rights" : f->what; /* scripts select this check by its older name */
     time_text_format(now_wall_us(), time);
-    return text_print_json(json_pack("{s:s, s:s?, s:s, s:s, s:o, s:o, s:s}", "event", "check", "group", group, "what", what, "result",
-                                     doctor_grade_name(f->grade), "finding", message_json(f->finding), "advice",
-                                     f->advice[0] ? message_json(f->advice) : json_null(), "time", time));
+    return document_print_json(json_pack("{s:s, s:s?, s:s, s:s, s:o, s:o, s:s}", "event", "check", "group", group, "what", what, "result",
+                                         doctor_grade_name(f->grade), "finding", message_json(f->finding), "advice",
+                                         f->advice[0] ? message_json(f->advice) : json_null(), "time", time));
 }
 
 static int print_report(const struct doctor_report *r, bool json, const char *group)

@@ -8,7 +8,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "cli/common/text.h"
+#include "cli/common/log.h"
 #include "cli/doctor/doctor.h"
 #include "cli/run/config.h"
 #include "supervisor/user.h"

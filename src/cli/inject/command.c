@@ -6,7 +6,7 @@
 
 #include "base/time.h"
 #include "cli/common/flags_rules.h"
-#include "cli/common/text.h"
+#include "cli/common/log.h"
 #include "cli/run/config.h"
 #include "inject/inject.h"
 #include "inject/stream.h"

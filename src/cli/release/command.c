@@ -4,7 +4,7 @@
 
 #include "cli/commands/commands.h"
 #include "cli/common/events.h"
-#include "cli/common/text.h"
+#include "cli/common/log.h"
 #include "cli/common/slots.h"
 #include "cli/release/internal.h"
 

@@ -1,5 +1,5 @@
 /* Releases the groups of the command line, one after the other, and retries until their leases have expired anyway. */
-#include "cli/common/text.h"
+#include "cli/common/log.h"
 #include "cli/common/slots.h"
 #include "cli/release/internal.h"
 #include "election/declared.h"

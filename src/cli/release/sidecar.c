@@ -8,7 +8,7 @@
 
 #include "base/system.h"
 #include "base/thread.h"
-#include "cli/common/text.h"
+#include "cli/common/log.h"
 #include "cli/release/internal.h"
 
 struct follower {
@@ -46,7 +46,7 @@ int release_keep_running(struct release *r, const char *path)
         cli_log(r->command, "%s", message);
         return EXIT_FAILED;
     }
-    text_set_style(r->a->json ? TEXT_JSON : TEXT_DATED);
+    cli_log_set_style(r->a->json ? CLI_LOG_JSON : CLI_LOG_DATED);
     char why[MESSAGE_MAX];
     r->signal_fd = patience_signal_fd();
     if (r->signal_fd < 0 || pipe2(ends, O_CLOEXEC) < 0) {

@@ -17,7 +17,7 @@
 #include "cli/run/once_every.h"
 #include "cli/run/vitals_runner.h"
 #include "cli/common/status_file.h"
-#include "cli/common/text.h"
+#include "cli/common/log.h"
 #include "status_server/status_server.h"
 #include "service/features/notice.h"
 #include "service/features/rollout.h"

@@ -3,7 +3,7 @@
 
 #include "cli/common/now.h"
 #include "cli/run/run.h"
-#include "cli/common/text.h"
+#include "cli/common/log.h"
 #include "service_state/transport.h"
 
 void run_log_line(void *user, int level, const char *line)

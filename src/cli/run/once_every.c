@@ -8,6 +8,7 @@
 #include "base/time_text.h"
 #include "cli/common/now.h"
 #include "cli/run/run.h"
+#include "cli/common/log.h"
 #include "cli/common/text.h"
 #include "supervisor/log_event.h"
 #include "supervisor/supervisor.h"

@@ -16,7 +16,7 @@
 #include "cli/run/environment.h"
 #include "cli/run/once_every.h"
 #include "cli/common/status_file.h"
-#include "cli/common/text.h"
+#include "cli/common/log.h"
 #include "io/local_lock.h"
 #include "settings/meaning.h"
 #include "supervisor/supervisor.h"
@@ -235,7 +235,7 @@ static int run(struct run *r)
         return code;
 
     /* From here on stderr is used as a log. */
-    text_set_style(c->json ? TEXT_JSON : TEXT_DATED);
+    cli_log_set_style(c->json ? CLI_LOG_JSON : CLI_LOG_DATED);
     r->log.level = LEASEHOLD_LOG_WARNING + c->verbose;
     r->events.json = c->json;
     if (c->verbose)

@@ -5,7 +5,7 @@
 
 #include "cli/common/check.h"
 #include "cli/common/now.h"
-#include "cli/common/text.h"
+#include "cli/common/log.h"
 #include "cli/run/vital_attempt.h"
 #include "io/subprocess.h"
 

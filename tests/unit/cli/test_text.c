@@ -6,6 +6,7 @@
 #include <string.h>
 #include <cmocka.h>
 
+#include "cli/common/table.h"
 #include "cli/common/text.h"
 
 static void shows(const char *text, const char *expected)
