@@ -57,6 +57,13 @@ PURE_LINKS = re.compile(r"^(mem(cpy|set|cmp|move)|str(cmp|ncmp|len|nlen))$")
 # Headers that bring sockets, clocks, threads or processes; these modules do without.
 IMPURE_HEADER = re.compile(r"^(sys/(socket|epoll|timerfd|eventfd|signalfd|wait|prctl|mman)|pthread|time|unistd|signal|curl/.*|event2/.*|netinet/.*|poll|base/clock)(\.h)?$")
 NO_SYSTEM = {"election", "membership", "wire", "fake/store", "inject"}
+# The decisions of `run`, which tests/unit/run plays in virtual time. They may call each other, and the library's functions that do not wait.
+DECIDERS = {f"src/cli/{name}" for name in ("run/elector", "run/once_every", "run/lease_set", "run/vitals", "common/health")}
+DECIDER_LINKS = re.compile(r"""^(_.* | mem(cpy|set|cmp|move) | str(cmp|len|rchr|toull) | snprintf | abort
+    | leasehold_(event_.*|options_(set|error)|strerror|service_(open|stop|error|unref))
+    | leasehold_group_(open|close|unref|name|namespace|identity|resign|work_stopped|work_paused)
+    | (job|lease_set|vitals)_(?!log|runner).* | once_every_.* | rollout_set_passing | notice_withhold_label
+    | session_another_leads | slots_(open_base|base_is_forbidden) | supervisor_(exit_code|ended_by_term))$""", re.VERBOSE)
 
 
 def included(path: pathlib.Path) -> Iterator[tuple[int, bool, str]]:
@@ -82,6 +89,9 @@ def check_includes(root: pathlib.Path) -> Iterator[str]:
             where = f"{path.relative_to(root)}:{number}"
             if quoted and module_of(name) not in {None, module, *MAY_INCLUDE[module]}:
                 yield f"{where}: {module} may not include {name}; dependencies point one way only"
+            is_decider = str(path.relative_to(root).with_suffix("")) in DECIDERS
+            if is_decider and (IMPURE_HEADER.match(name) or name.startswith(("io/", "cli/common/now.h"))):
+                yield f"{where}: decisions do no I/O and read no clock, but this includes {name}"
             if module in NO_SYSTEM and IMPURE_HEADER.match(name):
                 yield f"{where}: {module} does no I/O and reads no clock, but includes {name}"
 
@@ -137,6 +147,17 @@ def check_links(root: pathlib.Path) -> Iterator[str]:
                     yield f"src/{module}: links with {symbol}; it may link with nothing but mem* and str*"
 
 
+def check_deciders(build: pathlib.Path) -> Iterator[str]:
+    for name in sorted(DECIDERS):
+        path = build / "src/cli/CMakeFiles/module_cli.dir" / (name.removeprefix("src/cli/") + ".c.o")
+        if not path.exists():
+            yield f"{path}: is not built"
+            continue
+        for symbol in sorted(symbols([path])[path][1]):
+            if not DECIDER_LINKS.match(symbol):
+                yield f"{name}.c: calls {symbol}; take the time as an argument, and return an order for I/O"
+
+
 def needs(root: pathlib.Path, build: pathlib.Path) -> dict[str, dict[str, set[str]]]:
     """Which source file calls which other, and by what names."""
     objects = {}
@@ -180,7 +201,8 @@ def main() -> int:
     root = pathlib.Path(sys.argv[1]).resolve()
     breaks = [*check_includes(root), *check_private_election(root), *check_links(root)]
     if len(sys.argv) > 2:
-        breaks += check_cycles(root, pathlib.Path(sys.argv[2]).resolve())
+        build = pathlib.Path(sys.argv[2]).resolve()
+        breaks += [*check_cycles(root, build), *check_deciders(build)]
     for line in breaks:
         print(line)
     print(f"layering: {len(breaks)} breaks")

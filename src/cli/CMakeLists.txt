@@ -5,8 +5,8 @@ leasehold_module(cli
   common/document.c common/log.c common/table.c common/text.c common/waiting.c
   commands/candidate.c commands/completion.c commands/completion_words.c commands/dev.c commands/install.c commands/members.c
   commands/resign.c commands/status.c commands/wait.c commands/wait_turn.c commands/watch.c
-  run/config.c run/elector.c run/environment.c run/flags.c run/lease_set.c run/log.c run/once_every.c run/outage.c run/run.c
-  run/standstill.c run/vital_attempt.c run/vital_spec.c run/vitals.c run/vitals_runner.c
+  run/config.c run/elector.c run/environment.c run/flags.c run/lease_set.c run/log.c run/loop.c run/once_every.c
+  run/once_every_log.c run/outage.c run/outputs.c run/run.c run/standstill.c run/vital_attempt.c run/vital_spec.c run/vitals.c run/vitals_runner.c
   doctor/doctor.c doctor/files.c doctor/gather.c doctor/judge.c doctor/lock.c doctor/run.c
   inject/command.c
   release/children.c release/command.c release/declared.c release/groups.c release/requests.c release/sidecar.c release/wait.c

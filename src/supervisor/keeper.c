@@ -513,7 +513,7 @@ static int exit_code(const struct keeper *k)
     case KEEPER_ENDING_CMD:
         if (!k->has_result)
             return SUPERVISOR_EXIT_STANDBY;
-        return WIFSIGNALED(k->wait_status) ? 128 + WTERMSIG(k->wait_status) : WEXITSTATUS(k->wait_status);
+        return supervisor_exit_code(k->wait_status);
     case KEEPER_ENDING_ERROR:
         if (k->start_error == ENOENT)
             return SUPERVISOR_EXIT_NOT_FOUND;

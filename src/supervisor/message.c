@@ -2,8 +2,20 @@
 #include "supervisor/message.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
+
+int supervisor_exit_code(int wait_status)
+{
+    return WIFSIGNALED(wait_status) ? 128 + WTERMSIG(wait_status) : WEXITSTATUS(wait_status);
+}
+
+bool supervisor_ended_by_term(int wait_status)
+{
+    return WIFSIGNALED(wait_status) && WTERMSIG(wait_status) == SIGTERM;
+}
 
 int packet_send(int fd, const void *packet, size_t size)
 {

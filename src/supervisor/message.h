@@ -1,7 +1,7 @@
 /* The messages between elector and keeper: all that the elector knows about the work comes from them. Each message is one packet of fixed
  * size on a SOCK_SEQPACKET pair.
  *
- * The elector's side of a term (run.c):
+ * The elector's side of a term (cli/run/elector.c):
  *
  *   the election says          the elector sends                    the keeper answers as soon as it is true
  *   started_leading            START                                WORK_STARTED, or WORK_STOPPED with NOT_STARTED_*
@@ -136,6 +136,10 @@ struct supervisor_message {
     uint32_t reason;               /* enum supervisor_reason, with STOP and MUST_KILL */
     struct supervisor_start start; /* with START */
 };
+
+/* Returns what a shell makes of a status of waitpid(2): the exit status, or 128 and the number of the signal. */
+int supervisor_exit_code(int wait_status);
+bool supervisor_ended_by_term(int wait_status);
 
 /* Sends one packet without blocking. Elector, keeper and reaper exchange all their packets by these two functions.
  *

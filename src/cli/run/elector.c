@@ -1,77 +1,37 @@
-/* The elector of `leasehold run`: the process that takes part in the election, and orders the keeper to start and stop CMD. */
-#include <errno.h>
-#include <poll.h>
-#include <signal.h>
+#include "cli/run/elector.h"
+
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "base/time.h"
-#include "cli/run/lease_set.h"
-#include "cli/common/http.h"
-#include "cli/common/now.h"
-#include "cli/run/run.h"
-#include "cli/common/check.h"
+#include "base/bug.h"
 #include "cli/common/session.h"
-#include "cli/run/standstill.h"
-#include "cli/run/once_every.h"
-#include "cli/run/vitals_runner.h"
-#include "cli/common/status_file.h"
-#include "cli/common/log.h"
-#include "status_server/status_server.h"
 #include "service/features/notice.h"
 #include "service/features/rollout.h"
-#include "supervisor/supervisor.h"
 
-#define OUTAGE_PATIENCE_NS (2 * NS_PER_S) /* How long the server may give no answer before the log reports an outage. */
+/* ---- orders ---- */
 
-struct elector {
-    struct run *run;
-    const struct run_config *config; /* that of `run` */
-    leasehold_service *service;
-    leasehold_group *elections[RUN_GROUPS_MAX]; /* the elections of config->groups, in the same order */
-    struct status_server *status_server;        /* NULL: no --http */
-    struct status_file *status_file;            /* NULL: no --status-file */
-    struct check *check;                        /* NULL: no --check */
-    bool hangs;                                 /* --check has failed too often, and the worker has not ended yet */
-    int keeper_fd;
-    /* The group whose term the keeper is working on, or waits for, until the work has stopped. NULL: none. */
-    leasehold_group *leading;
-    /* With --slots: the group without a number, whose lease slot 0 also needs (slots.h). NULL: there is none. */
-    leasehold_group *base_group;
-    bool ignores_base_group; /* the Role does not allow that lock */
-    /* For slots_log_wait(). */
-    char known_holder[LEASEHOLD_IDENTITY_MAX + 1];
-    /* The leases of the work. The keeper has its own numbers for terms, which count those of all groups. */
-    struct lease_set lease_set;
-    /* The keeper received START too late for this term. START is sent again with the next extension. 0: none. */
-    uint64_t waiting_term;
-    /* The last term that the keeper was ordered to stop. It must not be started again. */
-    uint64_t stopped_term;
-    struct supervisor_message start;
-    /* CLOCK_BOOTTIME by which the keeper must have answered START. INT64_MAX: no answer is missing. */
-    int64_t answer_by_ns;
-    struct standstill standstill;
-    struct vitals vitals;
-    struct vitals_runner *vitals_runner; /* NULL: the worker has no probes */
-    bool has_exited;                     /* CMD has ended by itself, but processes that it left behind keep the term going */
-    bool is_out_of_reach;                /* the keeper may be unable to end the work of this term */
-    bool withholds_label;
-    struct rollout rollout; /* for --revision; the service uses it */
-};
-
-/* ---- orders for the keeper ----
- *
- * The result of supervisor_send() is ignored. If the socket is full, a DEADLINE may be lost, but the next one replaces it. If the keeper
- * has ended, poll() reports that. */
-
-/* Sends START. The keeper answers it at once or after --cleanup, even if it is too late to start. If it does not answer within another
- * renew deadline after the end of the term, see give_up_keeper(). */
-static void send_start(struct elector *x)
+/* No input leads to more than one message. */
+static void order_keeper(struct elector *x, const struct supervisor_message *m)
 {
-    x->answer_by_ns = x->start.stop_at_boot_ns + 2 * x->config->half_deadline_ns + x->config->supervisor.cleanup_timeout_ns;
-    supervisor_send(x->keeper_fd, &x->start);
+    BUG_UNLESS(x->orders.message.kind == SUPERVISOR_MESSAGE_NONE);
+    x->orders.message = *m;
 }
+
+static void begin_checks(struct elector *x)
+{
+    x->orders.check = ELECTOR_CHECK_BEGIN;
+    x->passes_check = !x->config->check;
+}
+
+static struct elector_orders take_orders(struct elector *x)
+{
+    struct elector_orders orders = x->orders;
+    x->orders = (struct elector_orders){ .remarks = 0 };
+    return orders;
+}
+
+/* ---- starting and stopping the work ---- */
 
 static void copy(char *to, size_t size, const char *from)
 {
@@ -97,7 +57,7 @@ static void prepare(struct elector *x)
         copy(m.start.group, sizeof m.start.group, leasehold_group_name(g));
     set_candidate(&m, g);
     x->start = m;
-    supervisor_send(x->keeper_fd, &m);
+    order_keeper(x, &m);
 }
 
 /* Stores the group that is led, and the values for the environment of CMD. */
@@ -115,28 +75,26 @@ static void choose_work(struct elector *x, const leasehold_event *e)
     x->start.start = m.start;
 }
 
-/* Sets the deadlines of START to those of the leases. */
-static void set_start_deadlines(struct elector *x)
+/* Sends START or TURN with the deadlines of the leases. The keeper answers at once or after --cleanup, even if it is too late to start. The
+ * elector waits for that until another renew deadline after the end of the term. */
+static void send_start(struct elector *x)
 {
     x->start.kill_at_boot_ns = x->lease_set.kill_at_ns;
     x->start.stop_at_boot_ns = x->lease_set.stop_at_ns;
     x->start.latest_start_boot_ns = x->lease_set.stop_at_ns - x->config->half_deadline_ns;
     x->waiting_term = 0;
-}
-
-static void note_renewal(struct elector *x)
-{
-    standstill_renewed(&x->standstill, x->lease_set.kill_at_ns, x->config->election.renew_interval_ns);
+    x->answer_by_ns = x->start.stop_at_boot_ns + 2 * x->config->half_deadline_ns + x->config->supervisor.cleanup_timeout_ns;
+    order_keeper(x, &x->start);
 }
 
 static void start(struct elector *x)
 {
     x->start.kind = x->config->supervisor.warm ? SUPERVISOR_TURN : SUPERVISOR_START;
     x->start.term += !x->config->supervisor.warm;
-    run_once_every_leads(x->run);
-    set_start_deadlines(x);
+    job_leads(&x->job);
+    x->orders.remarks |= ELECTOR_BEGINS_TO_WORK;
     send_start(x);
-    note_renewal(x);
+    x->orders.is_renewed = true;
 }
 
 /* True if the keeper has been ordered to start work, and the work has not ended yet. */
@@ -155,7 +113,7 @@ static void work_stopped(struct elector *x)
 {
     struct lease_set ended = lease_set_end(&x->lease_set);
     x->hangs = x->is_out_of_reach = false;
-    check_worker_ended(x->check);
+    x->orders.check = ELECTOR_CHECK_END;
     vitals_end(&x->vitals);
 
     for (size_t i = 0; i < ended.count; i++)
@@ -164,7 +122,7 @@ static void work_stopped(struct elector *x)
     if (ended.count > 1)
         leasehold_group_resign(x->base_group, LEASEHOLD_FOREVER);
 
-    if (x->run->once_every.interval_us) /* its job never begins again */
+    if (x->job.tick.interval_us) /* its job never begins again */
         leasehold_service_stop(x->service);
     x->leading = NULL;
 }
@@ -180,22 +138,20 @@ static struct supervisor_message new_order(const struct elector *x, enum supervi
 static void extend(struct elector *x)
 {
     struct supervisor_message m = new_order(x, SUPERVISOR_DEADLINE);
-    if (x->waiting_term == m.term) {
-        set_start_deadlines(x);
+    if (x->waiting_term == m.term)
         send_start(x);
-    } else {
-        supervisor_send(x->keeper_fd, &m);
-    }
-    note_renewal(x);
+    else
+        order_keeper(x, &m);
+    x->orders.is_renewed = true;
 }
 
-static void resume(struct elector *x)
+static void resume(struct elector *x, int64_t now_ns)
 {
     struct supervisor_message m = new_order(x, SUPERVISOR_RESUME);
-    supervisor_send(x->keeper_fd, &m);
-    note_renewal(x);
-    check_worker_started(x->check, x->start.start.group, x->start.start.slot);
-    vitals_resume(&x->vitals, now_ns());
+    order_keeper(x, &m);
+    x->orders.is_renewed = true;
+    begin_checks(x);
+    vitals_resume(&x->vitals, now_ns);
 }
 
 static enum supervisor_reason reason_for_log(int reason)
@@ -217,7 +173,7 @@ static bool has_failed_probe(const struct elector *x)
     return x->vitals.state == VITALS_FAILED;
 }
 
-static void stop(struct elector *x, int reason)
+static void stop(struct elector *x, int reason, int64_t now_ns)
 {
     struct supervisor_message m = { .kind = SUPERVISOR_STOP, .term = x->start.term, .kill_at_boot_ns = x->lease_set.kill_at_ns };
     m.stop = x->lease_set.urgency == LEASE_SET_ON_REQUEST ? SUPERVISOR_STOP_REQUEST : SUPERVISOR_STOP_LOSS;
@@ -247,10 +203,10 @@ static void stop(struct elector *x, int reason)
     /* After a request of the user, the keeper has stopped the work by itself. */
     bool by_user = m.kind == SUPERVISOR_STOP && m.stop == SUPERVISOR_STOP_REQUEST && reason == LEASEHOLD_REASON_CLOSED;
     if (!by_user || has_failed_probe(x))
-        supervisor_send(x->keeper_fd, &m);
-    check_worker_ended(x->check);
+        order_keeper(x, &m);
+    x->orders.check = ELECTOR_CHECK_END;
     if (m.kind == SUPERVISOR_PAUSE) {
-        vitals_pause(&x->vitals, now_ns());
+        vitals_pause(&x->vitals, now_ns);
         return;
     }
 
@@ -280,51 +236,56 @@ static void keep_leases_of_survivor(struct elector *x)
 }
 
 /* The election and the keeper do not know of a time in which the machine stood still. Another candidate may already lead. */
-static void follow_standstill(struct elector *x)
+struct elector_orders elector_on_standstill(struct elector *x, int64_t now_ns)
 {
-    if (x->lease_set.state != LEASE_SET_WORKING)
-        x->standstill.next_look_ns = INT64_MAX;
-    if (!standstill_has_expired(&x->standstill) || now_ns() >= x->lease_set.kill_at_ns)
-        return;
-
-    cli_log("run", "by the hardware clock the lease has expired: this machine was probably paused");
-    x->lease_set.urgency = LEASE_SET_MUST_KILL;
-    stop(x, LEASEHOLD_REASON_RENEW_DEADLINE);
+    if (now_ns < x->lease_set.kill_at_ns) {
+        x->orders.remarks |= ELECTOR_STOOD_STILL;
+        x->lease_set.urgency = LEASE_SET_MUST_KILL;
+        stop(x, LEASEHOLD_REASON_RENEW_DEADLINE, now_ns);
+    }
+    return take_orders(x);
 }
 
 /* ---- the base group, whose lease slot 0 also needs ---- */
 
-static bool uses_base_group(const struct elector *x)
+bool elector_uses_base_group(const struct elector *x)
 {
     return x->base_group && !x->ignores_base_group;
 }
 
-/* Slot 0 is led. If a candidate without --slots was faster, it counts as the owner of slot 0. */
+/* Slot 0 is led, but a candidate without --slots was faster. That one counts as the owner of slot 0. */
+static bool has_lost_base_group(const struct elector *x)
+{
+    return x->lease_set.state == LEASE_SET_WAITING && session_another_leads(x->base_group);
+}
+
 static void campaign_for_base_group(struct elector *x)
 {
-    if (session_another_leads(x->base_group))
+    if (has_lost_base_group(x))
         work_stopped(x);
     else
         leasehold_group_resign(x->base_group, 1); /* campaign at once */
 }
 
-/* If the Role does not allow the lock without a number, slot 0 works without it. */
-static void check_rights(struct elector *x)
+static bool is_base_group_forbidden(const struct elector *x)
 {
-    bool leads = x->lease_set.leases[1].term != 0;
-    if (!uses_base_group(x) || leads || !slots_base_is_forbidden(x->base_group, x->elections[0], x->lease_set.state == LEASE_SET_WAITING))
-        return;
+    bool leads_it = x->lease_set.leases[1].term != 0;
+    if (!elector_uses_base_group(x) || leads_it)
+        return false;
+    return slots_base_is_forbidden(x->base_group, x->elections[0], x->lease_set.state == LEASE_SET_WAITING);
+}
 
-    const char *name = leasehold_group_name(x->base_group);
-    cli_log("run",
-            "the API server forbids the lock %s, so --slots does not see candidates without --slots: there can be one worker too many "
-            "while you change between the two; add \"%s\" to the resourceNames of the Role, and restart",
-            name, name);
-
-    x->ignores_base_group = true;
-    leasehold_group_close(x->base_group);
-    if (lease_set_waive(&x->lease_set))
-        start(x);
+/* If the Role does not allow the lock without a number, slot 0 works without it. */
+struct elector_orders elector_on_dispatch(struct elector *x)
+{
+    if (is_base_group_forbidden(x)) {
+        x->orders.remarks |= ELECTOR_BASE_FORBIDDEN;
+        x->ignores_base_group = true;
+        leasehold_group_close(x->base_group);
+        if (lease_set_waive(&x->lease_set))
+            start(x);
+    }
+    return take_orders(x);
 }
 
 /* ---- events of the elections ---- */
@@ -336,7 +297,7 @@ static enum lease_set_urgency urgency_of(const leasehold_event *e)
     return leasehold_event_reason(e) == LEASEHOLD_REASON_RENEW_DEADLINE ? LEASE_SET_AFTER_LOSS : LEASE_SET_ON_REQUEST;
 }
 
-static void on_term(struct elector *x, const leasehold_event *e, enum lease_set_event_kind kind)
+static void on_term(struct elector *x, const leasehold_event *e, enum lease_set_event_kind kind, int64_t now_ns)
 {
     leasehold_group *g = leasehold_event_group(e);
     int reason = leasehold_event_reason(e);
@@ -345,14 +306,12 @@ static void on_term(struct elector *x, const leasehold_event *e, enum lease_set_
                                      .term = leasehold_event_term(e),
                                      .stop_at_ns = (int64_t)leasehold_event_leading_until_ns(e),
                                      .kill_at_ns = (int64_t)leasehold_event_stop_by_ns(e),
-                                     .needs_base_group = uses_base_group(x) && g == x->elections[0],
+                                     .needs_base_group = elector_uses_base_group(x) && g == x->elections[0],
                                      .urgency = urgency_of(e) };
     if (event.lease == 0 && kind != LEASE_SET_STARTED_LEADING && g != x->leading)
         return;
 
     enum lease_set_order order = lease_set_step(&x->lease_set, &event);
-    if (event.lease == 1)
-        x->run->log.optional = NULL;
     if (event.lease == 0 && kind == LEASE_SET_STARTED_LEADING && order != LEASE_SET_REFUSE)
         choose_work(x, e);
 
@@ -372,11 +331,11 @@ static void on_term(struct elector *x, const leasehold_event *e, enum lease_set_
         extend(x);
         break;
     case LEASE_SET_STOP:
-        stop(x, reason);
+        stop(x, reason, now_ns);
         keep_leases_of_survivor(x);
         break;
     case LEASE_SET_RESUME:
-        resume(x);
+        resume(x, now_ns);
         break;
     case LEASE_SET_REPEAT:
         leasehold_group_work_paused(g, event.term);
@@ -387,52 +346,37 @@ static void on_term(struct elector *x, const leasehold_event *e, enum lease_set_
     }
 }
 
-/* Handles an event. Returns true if the service has closed. */
-static bool on_event(struct elector *x, const leasehold_event *e)
+struct elector_orders elector_on_event(struct elector *x, const leasehold_event *e, int64_t now_ns)
 {
+    const leasehold_group *g = leasehold_event_group(e);
+
     switch (leasehold_event_kind(e)) {
     case LEASEHOLD_EVENT_STARTED_LEADING:
-        on_term(x, e, LEASE_SET_STARTED_LEADING);
+        on_term(x, e, LEASE_SET_STARTED_LEADING, now_ns);
         break;
     case LEASEHOLD_EVENT_EXTENDED:
-        on_term(x, e, LEASE_SET_EXTENDED);
+        on_term(x, e, LEASE_SET_EXTENDED, now_ns);
         break;
     case LEASEHOLD_EVENT_STOP_WORK:
-        on_term(x, e, LEASE_SET_STOP_WORK);
+        on_term(x, e, LEASE_SET_STOP_WORK, now_ns);
         break;
     case LEASEHOLD_EVENT_RESUMED:
-        on_term(x, e, LEASE_SET_RESUMED);
+        on_term(x, e, LEASE_SET_RESUMED, now_ns);
+        break;
+    case LEASEHOLD_EVENT_LEADER_CHANGED:
+        if (g == x->base_group && has_lost_base_group(x))
+            work_stopped(x);
         break;
     case LEASEHOLD_EVENT_CLOSED:
-        if (leasehold_event_group(e)) {
-            if (x->run->once_every.end != ONCE_EVERY_OPEN)
-                leasehold_service_stop(x->service);
-            break;
-        }
-        status_file_update(x->status_file, e);
-        return true;
-    case LEASEHOLD_EVENT_LEADER_CHANGED:
-        if (leasehold_event_group(e) == x->base_group && x->lease_set.state == LEASE_SET_WAITING && session_another_leads(x->base_group))
-            work_stopped(x); /* a candidate without --slots was faster */
-        if (!run_once_every_hides(x->run, &(struct log_event){ .kind = LOG_EVENT_STANDBY }))
-            run_log_leader(&x->run->log, x->elections, x->config->group_count);
+        if (!g)
+            x->orders.is_finished = true;
+        else if (job_is_skipped(&x->job))
+            leasehold_service_stop(x->service);
         break;
     default:
         break;
     }
-
-    /* Only slot 0 is reported, and not its base group. */
-    if (x->base_group && leasehold_event_group(e) == x->base_group)
-        return false;
-
-    /* Write the event after the order for the keeper. A slow disk must not delay a stop. */
-    if (x->run->events.fd >= 0 && events_write(&x->run->events, e) < 0) {
-        cli_log("run", "cannot write events: %m; writing stops");
-        x->run->events.fd = -1;
-    }
-    http_report(x->status_server, e);
-    status_file_update(x->status_file, e);
-    return false;
+    return take_orders(x);
 }
 
 /* ---- messages of the keeper ---- */
@@ -448,43 +392,64 @@ static void campaign_after_early_stop(struct elector *x, const struct supervisor
             leasehold_group_resign(group_of_lease(x, i), 1); /* campaign again at once */
 }
 
-static void on_message(struct elector *x, const struct supervisor_message *m)
+static void on_work_started(struct elector *x, const struct supervisor_message *m, int64_t now_ns)
+{
+    bool is_wanted = works(x) && m->term == x->start.term && x->stopped_term != m->term;
+    if (!is_wanted)
+        return;
+
+    begin_checks(x);
+    x->vitals.is_on_trial = x->rollout.settings.revision[0] && !x->rollout.is_proven;
+    vitals_start(&x->vitals, now_ns);
+}
+
+static void on_work_stopped(struct elector *x, const struct supervisor_message *m)
+{
+    bool is_wanted = m->term != x->stopped_term;
+    if (m->outcome == SUPERVISOR_NOT_STARTED_CLEANED && is_wanted && !m->run_ends) {
+        send_start(x);
+        return;
+    }
+    if (m->outcome == SUPERVISOR_NOT_STARTED_LATE && is_wanted) {
+        x->waiting_term = m->term;
+        return;
+    }
+    /* With --warm the program runs although its turn came too late. It is being stopped, and another WORK_STOPPED follows. */
+    if (m->outcome == SUPERVISOR_NOT_STARTED_LATE && x->config->supervisor.warm)
+        return;
+
+    /* Stop the service first. Otherwise it would release the lock and campaign again. */
+    if (m->run_ends)
+        leasehold_service_stop(x->service);
+    if (m->term != x->start.term)
+        return;
+
+    campaign_after_early_stop(x, m);
+    work_stopped(x);
+    if (!m->run_ends && !has_failed_probe(x))
+        prepare(x);
+}
+
+struct elector_orders elector_on_message(struct elector *x, const struct supervisor_message *m, int64_t now_ns)
 {
     if (m->kind == SUPERVISOR_WORK_STARTED || m->kind == SUPERVISOR_WORK_STOPPED)
         x->answer_by_ns = INT64_MAX;
-    run_once_every_follow(x->run, x->elections[0], m);
+    job_on_message(&x->job, x->elections[0], m);
 
     switch (m->kind) {
-    case SUPERVISOR_STOP_ASKED:
-        leasehold_service_stop(x->service);
+    case SUPERVISOR_WORK_STARTED:
+        on_work_started(x, m, now_ns);
         break;
     case SUPERVISOR_WORK_STOPPED:
-        if (m->outcome == SUPERVISOR_NOT_STARTED_CLEANED && m->term != x->stopped_term && !m->run_ends) {
-            set_start_deadlines(x);
-            send_start(x);
-            break;
-        }
-        if (m->outcome == SUPERVISOR_NOT_STARTED_LATE && m->term != x->stopped_term) {
-            x->waiting_term = m->term;
-            break;
-        }
-        /* With --warm the program runs although its turn came too late. It is being stopped, and another WORK_STOPPED follows. */
-        if (m->outcome == SUPERVISOR_NOT_STARTED_LATE && x->config->supervisor.warm)
-            break;
-        /* Stop the service first. Otherwise it would release the lock and campaign again. */
-        if (m->run_ends)
-            leasehold_service_stop(x->service);
-        if (m->term == x->start.term) {
-            campaign_after_early_stop(x, m);
-            work_stopped(x);
-            if (!m->run_ends && !has_failed_probe(x))
-                prepare(x);
-        }
+        on_work_stopped(x, m);
+        break;
+    case SUPERVISOR_STOP_ASKED:
+        leasehold_service_stop(x->service);
         break;
     case SUPERVISOR_WORK_PAUSED:
         if (!works(x) || m->term != x->start.term)
             break;
-        vitals_pause(&x->vitals, now_ns());
+        vitals_pause(&x->vitals, now_ns);
         pause_leases(x);
         break;
     case SUPERVISOR_WORK_OUT_OF_REACH:
@@ -495,39 +460,19 @@ static void on_message(struct elector *x, const struct supervisor_message *m)
         x->has_exited = true;
         vitals_end(&x->vitals);
         if (m->wait_status == 0)
-            cli_log("run", "stopping processes that the worker left behind: a daemon must stay in the foreground");
-        break;
-    case SUPERVISOR_WORK_STARTED:
-        if (works(x) && m->term == x->start.term && x->stopped_term != m->term) {
-            check_worker_started(x->check, x->start.start.group, x->start.start.slot);
-            x->vitals.is_on_trial = x->rollout.settings.revision[0] && !x->rollout.is_proven;
-            vitals_start(&x->vitals, now_ns());
-        }
+            x->orders.remarks |= ELECTOR_LEFT_BEHIND;
         break;
     default:
         break;
     }
+    return take_orders(x);
 }
 
-/* Handles the messages of the keeper. Returns 0, or -1 if the keeper has ended. */
-static int read_keeper(struct elector *x)
-{
-    struct supervisor_message m;
-    int result;
-    while ((result = supervisor_receive(x->keeper_fd, &m)) == 1)
-        on_message(x, &m);
-    return result;
-}
+/* ---- the health of the worker ---- */
 
-/* ---- the probes of the worker ---- */
-
-/* A failed probe ends the run, so that Kubernetes counts a restart, and backs off. */
-static void follow_vitals(struct elector *x)
+static void report_health(struct elector *x)
 {
-    bool had_failed = has_failed_probe(x);
-    vitals_runner_dispatch(x->vitals_runner);
-    if (has_failed_probe(x) && !had_failed)
-        leasehold_service_stop(x->service);
+    rollout_set_passing(x->elections[0], vitals_pass(&x->vitals) && x->passes_check);
 }
 
 static void follow_label(struct elector *x)
@@ -543,35 +488,20 @@ static void follow_label(struct elector *x)
         notice_withhold_label(x->elections[i], withholds);
 }
 
-/* ---- --revision ---- */
-
-static void begin_rollout(struct elector *x, leasehold_options *o)
+void elector_on_probes(struct elector *x)
 {
-    x->rollout.settings = x->config->rollout;
-    if (x->config->supervisor.warm) /* if CMD fails on standby, the leader need not be stopped */
-        x->rollout.requests_from_ns = time_sum(now_ns(), x->rollout.settings.healthy_after_ns);
-    o->command.rollout = x->rollout.settings.revision[0] ? &x->rollout : NULL;
+    /* A failed probe ends the run, so that Kubernetes counts a restart, and backs off. */
+    if (has_failed_probe(x) && !x->closes_after_probe) {
+        x->closes_after_probe = true;
+        leasehold_service_stop(x->service);
+    }
+    follow_label(x);
+    report_health(x);
 }
 
-static void report_health(struct elector *x)
+void elector_on_check(struct elector *x, enum health_verdict verdict, bool passes)
 {
-    rollout_set_passing(x->elections[0], vitals_pass(&x->vitals) && check_passes(x->check));
-}
-
-/* ---- --check ---- */
-
-/* True if another candidate leads each of the groups. */
-static bool others_lead(const struct elector *x)
-{
-    for (size_t i = 0; i < x->config->group_count; i++)
-        if (!session_another_leads(x->elections[i]))
-            return false;
-    return true;
-}
-
-static void follow_check(struct elector *x)
-{
-    enum health_verdict verdict = x->check ? check_dispatch(x->check, others_lead(x)) : HEALTH_SAME;
+    x->passes_check = passes;
     if (verdict == HEALTH_SAME)
         return;
 
@@ -580,71 +510,46 @@ static void follow_check(struct elector *x)
         leasehold_group_resign(x->elections[i], x->hangs ? LEASEHOLD_FOREVER : 0);
 }
 
-/* Without a keeper there is no reason to hold the lock. The elector kills itself. The process that the user started then kills the keeper,
- * and starts both again. The lock is not released, since the worker may still run: other candidates wait until the lease expires. */
-static void __attribute__((noreturn)) give_up_keeper(void)
+bool elector_others_lead(const struct elector *x)
 {
-    cli_log("run", "the process that starts the worker has not answered for a whole term, perhaps because it is stopped: restarting "
-                   "it and the election");
-    kill(getpid(), SIGKILL);
-    _exit(SUPERVISOR_EXIT_FAILURE);
+    for (size_t i = 0; i < x->config->group_count; i++)
+        if (!session_another_leads(x->elections[i]))
+            return false;
+    return true;
 }
 
-/* ---- the elector ---- */
+/* ---- time ---- */
 
-static int finish(const struct elector *x)
+struct elector_orders elector_on_time(struct elector *x, int64_t now_ns)
 {
-    int code = run_once_every_finish(x->run);
-    return has_failed_probe(x) ? EXIT_FAILED : code;
-}
-
-static int follow(struct elector *x)
-{
-    for (;;) {
-        const leasehold_event *e;
-        while (leasehold_service_next_event(x->service, &e) == 1)
-            if (on_event(x, e))
-                return finish(x);
-        follow_standstill(x);
-        follow_vitals(x);
-        follow_label(x);
-        report_health(x);
-
-        struct pollfd fds[] = { { .fd = leasehold_service_fd(x->service), .events = POLLIN },
-                                { .fd = x->keeper_fd, .events = POLLIN },
-                                { .fd = x->status_server ? status_server_fd(x->status_server) : -1, .events = POLLIN },
-                                { .fd = check_fd(x->check), .events = POLLIN },
-                                { .fd = vitals_runner_fd(x->vitals_runner), .events = POLLIN } };
-        int64_t wake_ns = time_min(outage_next(&x->run->log.outage), time_min(x->answer_by_ns, x->run->once_every.wake_ns));
-        wake_ns = time_min(wake_ns, x->standstill.next_look_ns);
-        if (poll(fds, sizeof fds / sizeof *fds, now_ms_until(wake_ns)) < 0 && errno != EINTR) {
-            cli_log("run", "cannot wait for events: %m");
-            return SUPERVISOR_EXIT_FAILURE;
-        }
-
-        if (fds[2].revents)
-            status_server_turned(x->status_server);
-        if (fds[1].revents && read_keeper(x) < 0)
-            return SUPERVISOR_EXIT_FAILURE;
-        if (now_ms_until(x->answer_by_ns) == 0)
-            give_up_keeper();
-        if (fds[3].revents)
-            follow_check(x);
-        if (run_once_every_gives_up(x->run, x->elections[0]))
-            leasehold_service_stop(x->service);
-
-        report_health(x); /* a renewal must not prove a worker that has just ended */
-        int error = leasehold_service_dispatch(x->service);
-        if (error < 0) {
-            cli_log("run", "%s", leasehold_strerror(error));
-            return SUPERVISOR_EXIT_FAILURE;
-        }
-
-        check_rights(x);
-        if (uses_base_group(x))
-            slots_log_wait(x->base_group, x->elections[0], x->known_holder);
-        run_log_server(&x->run->log, x->elections, x->config->group_count);
+    /* Without a keeper there is no reason to hold the lock. It is not released, since the worker may still run. */
+    if (now_ns >= x->answer_by_ns) {
+        x->orders.gives_up_keeper = true;
+        return take_orders(x);
     }
+
+    if (job_gives_up(&x->job, x->elections[0], now_ns))
+        leasehold_service_stop(x->service);
+    report_health(x); /* a renewal must not prove a worker that has just ended */
+    return take_orders(x);
+}
+
+int64_t elector_deadline(const struct elector *x)
+{
+    return time_min(x->answer_by_ns, x->job.tick.wake_ns);
+}
+
+/* ---- beginning and end ---- */
+
+static void prepare_options(struct elector *x)
+{
+    leasehold_options *o = x->config->options;
+    leasehold_options_set(o, "extended-events", "yes");
+    /* This overrides the environment. Only the keeper knows when the work has stopped, so the release must wait for its report. */
+    leasehold_options_set(o, "confirm-stop", "yes");
+    o->command.always_reports = true;
+    o->command.rollout = x->rollout.settings.revision[0] ? &x->rollout : NULL;
+    o->command.once_every = x->job.tick.interval_us ? &x->job.tick : NULL;
 }
 
 static bool open_elections(struct elector *x)
@@ -653,68 +558,49 @@ static bool open_elections(struct elector *x)
         if (leasehold_group_open(&x->elections[i], x->service, x->config->groups[i], LEASEHOLD_CANDIDATE, NULL) < 0)
             return false;
 
-    x->run->log.optional = x->config->base_group;
     return !x->config->base_group || slots_open_base(x->service, x->config->base_group, x->elections[0], &x->base_group);
 }
 
-/* Opens --check, the probes, --status-file and --http. Returns false after printing an error. */
-static bool open_outlets(struct elector *x)
+bool elector_open(struct elector *x, const struct run_config *config, const struct job *job, int64_t now_ns, char message[MESSAGE_MAX])
 {
-    const struct run_config *c = x->config;
-    const char *check_as = c->check_as ? c->check_as : c->run_as;
-    if (c->check && !(x->check = check_open("run", c->check, check_as, &c->health)))
-        return false;
-    x->vitals.specs = c->vitals;
-    if (!vitals_runner_open(&x->vitals, &x->start.start, c->run_as, &x->vitals_runner))
-        return false;
+    *x = (struct elector){ .config = config,
+                           .answer_by_ns = INT64_MAX,
+                           .vitals.specs = config->vitals,
+                           .passes_check = !config->check,
+                           .rollout.settings = config->rollout,
+                           .job = *job };
+    if (config->supervisor.warm) /* if CMD fails on standby, the leader need not be stopped */
+        x->rollout.requests_from_ns = time_sum(now_ns, config->rollout.healthy_after_ns);
+    prepare_options(x);
 
-    if (c->status_file) {
-        x->status_file = status_file_open("run", c->status_file, x->run->pid, x->elections, c->group_count, c->one_of != NULL, false);
-        if (!x->status_file)
-            return false;
+    int error = leasehold_service_open(&x->service, config->options);
+    if (error < 0) {
+        const char *why = leasehold_options_error(config->options);
+        copy(message, MESSAGE_MAX, *why ? why : leasehold_strerror(error));
+        return false;
     }
 
-    return !c->http || (x->status_server = http_serve("run", x->run->http_fd, x->elections, c->group_count, NULL));
+    if (open_elections(x))
+        return true;
+    leasehold_service_error(x->service, message, MESSAGE_MAX);
+    return false;
 }
 
-void run_elect(void *user, int keeper_fd)
+struct elector_orders elector_begin(struct elector *x)
 {
-    struct run *run = user;
-    struct elector x = {
-        .run = run, .config = &run->config, .keeper_fd = keeper_fd, .answer_by_ns = INT64_MAX, .standstill = standstill_open()
-    };
-    leasehold_options *o = run->config.options;
-    char message[MESSAGE_MAX], local_lock[16] = "";
-    int code = SUPERVISOR_EXIT_FAILURE;
+    prepare(x);
+    return take_orders(x);
+}
 
-    run->log.outage.patience_ns = time_min(run->config.half_deadline_ns / 2, OUTAGE_PATIENCE_NS);
-    if (run->local_fd >= 0)
-        snprintf(local_lock, sizeof local_lock, "fd:%d", run->local_fd);
-    leasehold_options_set(o, "local-lock", local_lock);
-    o->command.started_by_init = run->pid == 1;
-    o->command.always_reports = true;
-    begin_rollout(&x, o);
+int elector_exit_code(const struct elector *x)
+{
+    return has_failed_probe(x) ? EXIT_FAILED : job_exit_code(&x->job, x->config->skipped_status);
+}
 
-    int error = leasehold_service_open(&x.service, o);
-    if (error < 0) {
-        const char *why = leasehold_options_error(o);
-        cli_log("run", "%s", *why ? why : leasehold_strerror(error));
-    } else if (!open_elections(&x)) {
-        leasehold_service_error(x.service, message, sizeof message);
-        cli_log("run", "%s", message);
-    } else if (open_outlets(&x)) {
-        prepare(&x);
-        code = follow(&x);
-    }
-
-    supervisor_send(keeper_fd, &(struct supervisor_message){ .kind = SUPERVISOR_DONE, .wait_status = code });
-    standstill_close(&x.standstill);
-    x.check = check_close(x.check);
-    x.vitals_runner = vitals_runner_close(x.vitals_runner);
-    x.status_server = status_server_close(x.status_server);
-    x.status_file = status_file_close(x.status_file);
-    for (size_t i = 0; i < x.config->group_count; i++)
-        x.elections[i] = leasehold_group_unref(x.elections[i]);
-    x.base_group = leasehold_group_unref(x.base_group);
-    x.service = leasehold_service_unref(x.service);
+void elector_close(struct elector *x)
+{
+    for (size_t i = 0; i < x->config->group_count; i++)
+        x->elections[i] = leasehold_group_unref(x->elections[i]);
+    x->base_group = leasehold_group_unref(x->base_group);
+    x->service = leasehold_service_unref(x->service);
 }

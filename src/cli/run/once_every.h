@@ -1,32 +1,32 @@
-/* `leasehold run --once-every`: follows the job, and says how its tick has ended. service/features/once_every_rule.h defines a tick. */
+/* `leasehold run --once-every`: follows the job, and decides the exit code. service/features/once_every_rule.h defines a tick.
+ *
+ * Here: decisions without clocks or I/O. Not here: the log (once_every_log.h). */
 #ifndef LEASEHOLD_CLI_RUN_ONCE_EVERY_H
 #define LEASEHOLD_CLI_RUN_ONCE_EVERY_H
 
-#include <leasehold/leasehold.h>
-#include <stdbool.h>
-#include <stdint.h>
+#include "cli/run/config.h"
 
-struct log_event;
-struct run;
-struct supervisor_message;
+struct job {
+    struct once_every tick; /* interval_us 0: there is no --once-every, and the functions below have no effect */
+    bool has_led, runs;
+};
 
-/* Notes the time of this start. */
-void run_once_every_begin(struct run *r);
+/* Returns the job of a run that starts now. `now_ns` is CLOCK_BOOTTIME, here and below. */
+struct job job_begin(const struct run_config *c, int64_t now_ns, int64_t wall_us);
 
-/* Called when this candidate begins to lead. */
-void run_once_every_leads(struct run *r);
+/* Call this when the candidate begins to lead. */
+void job_leads(struct job *j);
 
-/* Returns true when this candidate has waited long enough for the lock. Call it at r->once_every.wake_ns at the latest. */
-bool run_once_every_gives_up(struct run *r, const leasehold_group *g);
+/* Returns true when this candidate has waited long enough for the lock. Call it at tick.wake_ns at the latest. */
+bool job_gives_up(struct job *j, const leasehold_group *g, int64_t now_ns);
 
-/* Called with each message of the keeper, before the election learns of it. Notes the result of the job. */
-void run_once_every_follow(struct run *r, leasehold_group *g, const struct supervisor_message *m);
+/* Call this with each message of the keeper, before the election learns of it. Notes the result of the job. */
+void job_on_message(struct job *j, leasehold_group *g, const struct supervisor_message *m);
 
-/* Called when the election is over. Logs why the job was skipped. Returns the exit code, which counts unless the job has ended by itself
- * or the user has stopped the run. */
-int run_once_every_finish(const struct run *r);
+/* True if this candidate will not run the job. */
+bool job_is_skipped(const struct job *j);
 
-/* cron mails every line of a job to its owner. So the log of a job has no lines about what is as usual. */
-bool run_once_every_hides(const struct run *r, const struct log_event *log_event);
+/* Returns the exit code when the election is over. It counts unless the job has ended by itself, or the user has stopped the run. */
+int job_exit_code(const struct job *j, int skipped_status);
 
 #endif

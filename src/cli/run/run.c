@@ -14,7 +14,8 @@
 #include "cli/run/run.h"
 #include "cli/common/check.h"
 #include "cli/run/environment.h"
-#include "cli/run/once_every.h"
+#include "cli/run/once_every_log.h"
+#include "cli/common/now.h"
 #include "cli/common/status_file.h"
 #include "cli/common/log.h"
 #include "io/local_lock.h"
@@ -189,7 +190,8 @@ static void log_message(void *user, const char *message)
 
 static void print_log_event(void *user, const struct log_event *log_event)
 {
-    if (!run_once_every_hides(user, log_event))
+    const struct run *r = user;
+    if (!job_log_hides(&r->config, log_event))
         events_log_event(log_event, NULL);
 }
 
@@ -203,14 +205,10 @@ static void log_meaning(const struct election_settings *s)
     }
 }
 
-/* Sets what the elector needs from the library. */
+/* Sets what the outputs need from the library. */
 static void prepare_options(struct run *r)
 {
     leasehold_options *o = r->config.options;
-    leasehold_options_set(o, "extended-events", "yes");
-    /* This overrides the environment. Only the keeper knows when the work has stopped, so the release must wait for its report. */
-    leasehold_options_set(o, "confirm-stop", "yes");
-
     if (r->config.http)
         http_prepare(o);
     if (r->config.status_file)
@@ -227,7 +225,8 @@ static int run(struct run *r)
     struct supervisor_options s = c->supervisor;
     char path[PATH_MAX];
 
-    run_once_every_begin(r);
+    job_log_outlive(c);
+    r->job = job_begin(c, now_ns(), now_wall_us());
     if (!open_files(r))
         return EXIT_USAGE;
     int code = find_programs(c, &s, path);
@@ -254,9 +253,7 @@ static int run(struct run *r)
 
 int cli_run(struct arguments *a)
 {
-    struct run r = {
-        .http_fd = -1, .local_fd = -1, .pid = getpid(), .once_every = { .wake_ns = INT64_MAX }, .events = { .fd = -1, .never_waits = true }
-    };
+    struct run r = { .http_fd = -1, .local_fd = -1, .pid = getpid(), .events = { .fd = -1, .never_waits = true } };
     char message[FLAGS_MESSAGE_MAX];
     int code = EXIT_USAGE;
 

@@ -1,5 +1,6 @@
-/* The state of `leasehold run`. config.c reads the command line. run.c opens what it names, and starts the supervisor. elector.c is the
- * process that takes part in the election. log.c logs events of the library and the API server. */
+/* The state of `leasehold run`. config.c reads the command line. run.c opens what it names, and starts the supervisor. loop.c is the
+ * process that takes part in the election: elector.c decides, and outputs.c reports. log.c logs events of the library and the API server.
+ */
 #ifndef LEASEHOLD_CLI_RUN_RUN_H
 #define LEASEHOLD_CLI_RUN_RUN_H
 
@@ -7,7 +8,7 @@
 
 #include "cli/run/config.h"
 #include "cli/common/events.h"
-#include "service/features/once_every.h"
+#include "cli/run/once_every.h"
 #include "cli/run/outage.h"
 #include "cli/common/repeats.h"
 
@@ -40,8 +41,7 @@ struct run {
     pid_t pid;                  /* the process that the user started */
     int local_fd;               /* open and locked file of --local-lock; -1: there is none, or another process holds it */
     struct run_log log;
-    struct once_every once_every; /* --once-every; interval_us 0: it was not given */
-    bool has_led, job_runs;
+    struct job job; /* --once-every, as it was at the start of the run */
 };
 
 /* Returns the exit code. */

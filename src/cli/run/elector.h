@@ -1,0 +1,112 @@
+/* The decisions of the elector, the process of `leasehold run` that joins the elections to the worker.
+ *
+ *   events of the elections ----+                 +--> calls of the elections: the work has stopped, resign, ...
+ *   messages of the keeper -----+--> elector.c ---+
+ *   --check, probes, the time --+                 +--> struct elector_orders, which the caller carries out
+ *
+ * The elector reads no clock and does no I/O, so tests/unit/run plays it in virtual time. Each `now_ns` is CLOCK_BOOTTIME. Carry out the
+ * orders of one call before the next call. supervisor/message.h describes the dialogue with the keeper.
+ *
+ * Not here: descriptors, clocks and processes (loop.c), and what users read (outputs.h). */
+#ifndef LEASEHOLD_CLI_RUN_ELECTOR_H
+#define LEASEHOLD_CLI_RUN_ELECTOR_H
+
+#include "cli/run/config.h"
+#include "cli/run/lease_set.h"
+#include "cli/run/once_every.h"
+#include "cli/run/vitals.h"
+
+enum elector_check_order { ELECTOR_CHECK_SAME = 0, ELECTOR_CHECK_BEGIN, ELECTOR_CHECK_END };
+
+/* What the log must report. outputs.c has the words. */
+enum elector_remark {
+    ELECTOR_STOOD_STILL = 1 << 0,    /* the lease has expired by the hardware clock */
+    ELECTOR_BASE_FORBIDDEN = 1 << 1, /* slot 0 goes on without the lock of its base group */
+    ELECTOR_LEFT_BEHIND = 1 << 2,    /* CMD has exited with status 0, but its descendants live */
+    ELECTOR_BEGINS_TO_WORK = 1 << 3, /* with --once-every, this run may replace one that has not recorded its end */
+};
+
+/* All zero: nothing to do. Carry them out from top to bottom, so that no output delays the keeper. */
+struct elector_orders {
+    struct supervisor_message message; /* for the keeper, unless its kind is SUPERVISOR_MESSAGE_NONE */
+    bool is_renewed;                   /* the leases cover the work until lease_set.kill_at_ns, see standstill_renewed() */
+    enum elector_check_order check;    /* --check: the worker in `start` runs, or no longer does */
+    unsigned remarks;                  /* bits of enum elector_remark */
+    bool gives_up_keeper;              /* the keeper does not answer: end this process without a release */
+    bool is_finished;                  /* the service has closed: end with elector_exit_code() */
+};
+
+/* Other files only read it, except that the probes report their results to `vitals`. */
+struct elector {
+    const struct run_config *config;
+    leasehold_service *service;
+    leasehold_group *elections[RUN_GROUPS_MAX]; /* of config->groups, in the same order */
+    leasehold_group *base_group;                /* with --slots: the group whose lease slot 0 also needs (slots.h); NULL: none */
+    bool ignores_base_group;                    /* the Role does not allow that lock */
+
+    /* The present work. The keeper has its own numbers for terms, which count those of all groups. */
+    leasehold_group *leading;        /* its group, from the beginning of the term until the work has stopped; NULL: none */
+    struct lease_set lease_set;      /* its leases */
+    struct supervisor_message start; /* the last START or TURN */
+    int64_t answer_by_ns;            /* when the keeper must have answered it; INT64_MAX: no answer is missing */
+    uint64_t waiting_term;           /* it came too late for this term, and is sent again after the next renewal; 0: none */
+    uint64_t stopped_term;           /* the last term that the keeper was ordered to stop; it must not be started again */
+    bool is_out_of_reach;            /* the keeper may be unable to end the work */
+    bool has_exited;                 /* CMD has ended by itself, but processes that it left behind keep the term going */
+
+    /* The health of the worker. */
+    struct vitals vitals;
+    bool closes_after_probe; /* the service was stopped because a probe has failed */
+    bool passes_check;       /* the last --check of the present worker has succeeded, or there is no --check */
+    bool hangs;              /* --check has failed too often, and the worker has not ended yet */
+    bool withholds_label;
+
+    struct rollout rollout; /* --revision */
+    struct job job;         /* --once-every */
+
+    struct elector_orders orders; /* of the call that is under way */
+};
+
+/* Opens the service with config->options, and its elections. `config` is borrowed, and *x must not move. Returns true, or false with a
+ * message. Call elector_close() in any case. */
+bool elector_open(struct elector *x, const struct run_config *config, const struct job *job, int64_t now_ns, char message[MESSAGE_MAX]);
+void elector_close(struct elector *x);
+
+/* Returns the first orders. */
+struct elector_orders elector_begin(struct elector *x);
+
+/* ---- inputs, in the order of one turn of the loop ---- */
+
+struct elector_orders elector_on_event(struct elector *x, const leasehold_event *e, int64_t now_ns);
+
+/* By the hardware clock, the lease of the running worker has expired (standstill.h). */
+struct elector_orders elector_on_standstill(struct elector *x, int64_t now_ns);
+
+/* Call this before each wait, when the probes have reported their results to x->vitals. */
+void elector_on_probes(struct elector *x);
+
+struct elector_orders elector_on_message(struct elector *x, const struct supervisor_message *m, int64_t now_ns);
+
+/* `passes`: the last --check of the present worker has succeeded. */
+void elector_on_check(struct elector *x, enum health_verdict verdict, bool passes);
+
+/* Call this before each dispatch of the service, and at elector_deadline() at the latest. */
+struct elector_orders elector_on_time(struct elector *x, int64_t now_ns);
+
+/* Call this after each dispatch of the service. */
+struct elector_orders elector_on_dispatch(struct elector *x);
+
+/* ---- queries ---- */
+
+/* INT64_MAX: there is none. */
+int64_t elector_deadline(const struct elector *x);
+
+bool elector_uses_base_group(const struct elector *x);
+
+/* True if another candidate leads each of the groups. */
+bool elector_others_lead(const struct elector *x);
+
+/* The status for SUPERVISOR_DONE. */
+int elector_exit_code(const struct elector *x);
+
+#endif

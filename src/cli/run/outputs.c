@@ -1,0 +1,101 @@
+#include "cli/run/outputs.h"
+
+#include "cli/common/http.h"
+#include "cli/common/status_file.h"
+#include "cli/common/log.h"
+#include "cli/run/once_every_log.h"
+#include "status_server/status_server.h"
+
+#define OUTAGE_PATIENCE_NS (2 * NS_PER_S) /* How long the server may give no answer before the log reports an outage. */
+
+bool outputs_open(struct outputs *o)
+{
+    const struct run_config *c = &o->run->config;
+    leasehold_group *const *groups = o->elector->elections;
+    o->run->log.outage.patience_ns = time_min(c->half_deadline_ns / 2, OUTAGE_PATIENCE_NS);
+    o->run->log.optional = c->base_group;
+
+    if (c->status_file) {
+        o->status_file = status_file_open("run", c->status_file, o->run->pid, groups, c->group_count, c->one_of != NULL, false);
+        if (!o->status_file)
+            return false;
+    }
+
+    return !c->http || (o->status_server = http_serve("run", o->run->http_fd, groups, c->group_count, NULL));
+}
+
+void outputs_close(struct outputs *o)
+{
+    o->status_server = status_server_close(o->status_server);
+    o->status_file = status_file_close(o->status_file);
+}
+
+static void publish(struct outputs *o, const leasehold_event *e)
+{
+    if (o->run->events.fd >= 0 && events_write(&o->run->events, e) < 0) {
+        cli_log("run", "cannot write events: %m; writing stops");
+        o->run->events.fd = -1;
+    }
+    http_report(o->status_server, e);
+    status_file_update(o->status_file, e);
+}
+
+void outputs_on_event(struct outputs *o, const leasehold_event *e)
+{
+    const struct elector *x = o->elector;
+    const leasehold_group *g = leasehold_event_group(e);
+    int kind = leasehold_event_kind(e);
+    if (kind == LEASEHOLD_EVENT_CLOSED && !g) {
+        status_file_update(o->status_file, e);
+        job_log_end(&x->job, x->config->verbose);
+        return;
+    }
+
+    if (kind == LEASEHOLD_EVENT_LEADER_CHANGED && !job_log_hides(x->config, &(struct log_event){ .kind = LOG_EVENT_STANDBY }))
+        run_log_leader(&o->run->log, x->elections, x->config->group_count);
+
+    /* Only slot 0 is reported, and not its base group. */
+    if (!x->base_group || g != x->base_group)
+        publish(o, e);
+    else if (kind == LEASEHOLD_EVENT_STARTED_LEADING)
+        o->run->log.optional = NULL;
+}
+
+void outputs_on_remarks(const struct outputs *o, unsigned remarks)
+{
+    const char *base_group = o->run->config.base_group;
+    if (remarks & ELECTOR_STOOD_STILL)
+        cli_log("run", "by the hardware clock the lease has expired: this machine was probably paused");
+    if (remarks & ELECTOR_BASE_FORBIDDEN)
+        cli_log("run",
+                "the API server forbids the lock %s, so --slots does not see candidates without --slots: there can be one worker too many "
+                "while you change between the two; add \"%s\" to the resourceNames of the Role, and restart",
+                base_group, base_group);
+    if (remarks & ELECTOR_LEFT_BEHIND)
+        cli_log("run", "stopping processes that the worker left behind: a daemon must stay in the foreground");
+    if (remarks & ELECTOR_BEGINS_TO_WORK)
+        job_log_replaced(&o->elector->job);
+}
+
+void outputs_on_dispatch(struct outputs *o)
+{
+    const struct elector *x = o->elector;
+    if (elector_uses_base_group(x))
+        slots_log_wait(x->base_group, x->elections[0], o->known_holder);
+    run_log_server(&o->run->log, x->elections, x->config->group_count);
+}
+
+int64_t outputs_deadline(const struct outputs *o)
+{
+    return outage_next(&o->run->log.outage);
+}
+
+int outputs_fd(const struct outputs *o)
+{
+    return o->status_server ? status_server_fd(o->status_server) : -1;
+}
+
+void outputs_serve(struct outputs *o)
+{
+    status_server_turned(o->status_server);
+}
