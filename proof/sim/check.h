@@ -64,7 +64,6 @@ struct ledger_entry {
     struct testimony writes[CHECK_WRITES]; /* a ring of its last ones */
     uint32_t write_count;
     int64_t long_lease_ns;           /* in its last applied write, if that names heirs; else 0 */
-    int64_t promised_until;          /* with the option outlive: its work may run so long */
     int64_t promised_at, unasked_ns; /* as an heir: its last promise, and for how long it has promised without contact to the server */
     int64_t applied_at;              /* when its last write was applied */
     int64_t sent_at;                 /* when that write was decided */

@@ -74,6 +74,8 @@ static enum gap_exception exception_by(const struct judge *j, int member)
     const struct gap_process *p = &j->gap.process[member];
     if (lives(j, member) && !is_overdue(j, member))
         return GAP_CUT_OFF;
+    if (lives(j, member) && p->doubts)
+        return GAP_EDITED;
 
     /* To a leader that has missed the answer to its last write, only the author shows that this record is no backup. */
     bool is_leader = j->ledger[member].witness.nonce == j->gap.mark.nonce;
@@ -110,7 +112,7 @@ static enum gap_exception exception_of(const struct judge *j)
         return GAP_NONE;
 
     uint64_t three = the_three(j);
-    enum gap_exception first = GAP_DESTROYED;
+    enum gap_exception first = GAP_EDITED;
     for (int i = 0; i < SIM_PROCESSES_MAX; i++)
         if (three & bit(i) && exception_by(j, i) < first)
             first = exception_by(j, i);
@@ -176,11 +178,13 @@ static void note_leader(struct judge *j, const struct fact *f)
     if (f->after->kind != RECORD_HELD || f->version.resource_version <= p->followed_version)
         return;
 
+    bool is_new_record = p->follows != f->after->mark.nonce || p->followed_stamp_us != f->after->renew_us;
     if (p->follows != f->after->mark.nonce)
         p->follows_since = f->at;
     p->follows = f->after->mark.nonce;
     p->followed_version = f->version.resource_version;
-    if (p->doubts && p->followed_version > j->gap.edited_version)
+    p->followed_stamp_us = f->after->renew_us;
+    if (p->doubts && is_new_record && p->followed_version > j->gap.edited_version)
         p->doubts--;
 }
 
@@ -232,9 +236,15 @@ static bool looks_like_a_later_term(const struct gap *g, const struct fact *f)
     if (strcmp(f->version.uid, g->version.uid) != 0)
         return r->kind == RECORD_HELD;
 
-    bool is_long_backup = r->renew_us != f->before->renew_us && r->duration_ms * NS_PER_MS > g->edited_lease_ns;
-    bool is_evident = g->version.author && record_has_marked_holder(r) && r->renew_us < f->before->renew_us;
-    return is_long_backup && !is_evident;
+    /* Further edits can take from a backup what has given it away. The long lease may be left only in its mark. */
+    bool has_same_time = r->renew_us == f->before->renew_us;
+    bool is_backup = !has_same_time || r->renew_us != g->stamp_us;
+    int64_t marked_ms = r->kind == RECORD_HELD && !r->mark.released ? r->mark.duration_ms : 0;
+    bool is_long = time_max(r->duration_ms, marked_ms) * NS_PER_MS > g->edited_lease_ns;
+
+    bool is_older = g->version.author && r->renew_us < f->before->renew_us;
+    bool is_evident = record_has_marked_holder(r) && (has_same_time || is_older);
+    return is_backup && is_long && !is_evident;
 }
 
 static void note_edit(struct judge *j, const struct fact *f)
@@ -263,6 +273,7 @@ static void note_write(struct judge *j, const struct fact *f)
             g->process[i].doubts = 2;
 
     g->mark = f->after->mark;
+    g->stamp_us = f->after->renew_us;
     g->version = f->version;
     g->changed_at = f->at;
     g->is_missing = g->is_edited = g->is_restored = false;

@@ -180,10 +180,10 @@ void ledger_fact(struct judge *j, const struct fact *f)
     case FACT_RESUMED:
     case FACT_EXTENDED:
         if (l->witness.outlives)
-            l->promised_until = f->sent;
+            l->witness.promised_until = f->sent;
         break;
     case FACT_STOPPED:
-        l->promised_until = 0;
+        l->witness.promised_until = 0;
         break;
     default:
         break;

@@ -23,7 +23,7 @@ static bool is_over_for(const struct ledger_entry *writer, const struct ledger_e
     bool counts_from_stamp = writer->foreign && !holder->foreign && !holder->adrift;
     if (counts_from_stamp && f->sent + CHECK_SLACK_NS >= ledger_valid_until(holder))
         return true;
-    return is_expired(holder, f) && f->at >= holder->promised_until;
+    return is_expired(holder, f) && f->at >= holder->witness.promised_until;
 }
 
 /* Returns true when an elector of another project has waited as long as its rule asks: for the duration in the record, or for its own lease
@@ -85,7 +85,7 @@ void check_replace(struct judge *j, const struct fact *f)
         if (!limit && holder->altered && follows_predecessor(writer, f))
             limit = LIMIT_NEWCOMER;
         if (!limit) {
-            double early_s = (double)(time_max(ledger_reserved_until(holder), holder->promised_until) - f->sent) / 1e9;
+            double early_s = (double)(time_max(ledger_reserved_until(holder), holder->witness.promised_until) - f->sent) / 1e9;
             int charged = writer->foreign ? i : f->who;
             check_fail(j, CHECK_REPLACE, charged, "%s (process %d) decided to write %.6f s before the record of %s (process %d)%s was over",
                        writer->identity, f->who, early_s, holder->identity, i, holder->altered ? ", which an operator touched," : "");

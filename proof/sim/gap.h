@@ -4,7 +4,7 @@
 
 #include "sim/fact.h"
 
-/* "The three" are the last leader and the heirs in its last record. Each of them needs one of the first four, and the first one counts. */
+/* "The three" are the last leader and the heirs in its last record. Each of them needs one of the first five, and the first one counts. */
 enum gap_exception {
     GAP_NONE = 0,
     GAP_CUT_OFF,    /* it is frozen or cannot reach the server, or so are all candidates that can know of its end */
@@ -24,6 +24,7 @@ struct gap_process {
     int64_t hears_at;      /* from then on no message between it and another candidate was lost */
     int64_t follows_since; /* when it first received a record of the leader `follows` */
     uint64_t follows, followed_version;
+    int64_t followed_stamp_us;
     int doubts;                  /* how many records of leaders it must receive until an edit no longer counts */
     uint64_t peers;              /* that leader, and the standbys that are in touch with it */
     uint64_t end_known_to;       /* the processes that have its local lock, or that it could reach at its end */
@@ -34,6 +35,7 @@ struct gap_process {
 struct gap {
     struct gap_process process[SIM_PROCESSES_MAX];
     struct record_mark mark; /* of the last write of a candidate */
+    int64_t stamp_us;
     struct record_version version;
     bool is_missing, is_edited, is_restored; /* since that write */
     uint64_t watching;                       /* the processes that could see each edit since then */

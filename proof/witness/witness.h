@@ -22,8 +22,9 @@ struct witness {
     struct record_version version;
     uint64_t newest; /* resourceVersion, also of an object that is gone */
     int64_t received_at, changed_at;
-    int64_t wrote_at; /* when it last decided to write */
-    uint64_t leader;  /* nonce and timestamp of the last record of a Leasehold that holds the lock */
+    int64_t wrote_at;       /* when it last decided to write */
+    int64_t promised_until; /* with the option outlive: its work may run so long */
+    uint64_t leader;        /* nonce and timestamp of the last record of a Leasehold that holds the lock */
     int64_t leader_stamp_us;
     int64_t held_until;   /* the lease of the last holder lasts so long */
     int64_t edited_until; /* the lease of a leader whose record an operator has replaced can last so long */
