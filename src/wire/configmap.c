@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/ascii.h"
 #include "base/time.h"
 #include "base/bug.h"
 #include "leasehold/errors.h"
@@ -71,14 +72,9 @@ static struct keys find_keys(const json_t *data, const char *group)
 /* Returns true when both keys are there and valid. */
 static bool read_held(const struct keys *k, struct record *r)
 {
-    const char *stamp = object_text(k->timestamp);
-    bool exact;
-    if (!k->pod || !fields_read_holder(k->pod, r) || !stamp || time_text_parse_exact(stamp, &r->renew_us, &exact) < 0)
+    bool has_both = k->pod && k->timestamp;
+    if (!has_both || !fields_read_holder(k->pod, r) || !fields_read_time(k->timestamp, r, &r->renew_us))
         return false;
-    /* The text is more exact than the number, or the number is 0, which means that there is no time. So the text itself is added to
-     * r->rest: otherwise two different times could look the same. */
-    if (!exact || r->renew_us == 0)
-        fields_add_rest(r, k->timestamp);
     r->kind = RECORD_HELD;
     return true;
 }
@@ -109,9 +105,11 @@ static void configmap_read(const json_t *object, const char *group, struct recor
     const json_t *data = fields_get(object, "data");
     struct keys k = find_keys(data, group);
     bool garbage = data && !json_is_object(data);
-    if (!garbage && !k.pod && !k.timestamp && !k.mark)
+    bool looks_held = k.pod || k.timestamp;
+    if (!garbage && !looks_held && !k.mark)
         return; /* RECORD_ABSENT */
-    if (garbage || ((k.pod || k.timestamp) && !read_held(&k, ret))) {
+
+    if (garbage || (looks_held && !read_held(&k, ret))) {
         memset(ret, 0, sizeof *ret);
         ret->kind = RECORD_UNREADABLE;
         if (garbage)
@@ -227,7 +225,7 @@ static int configmap_reserve(json_t *object)
 static bool configmap_group_is_good(const char *group, char *message, size_t size)
 {
     size_t length = strlen(group), most = KEY_SIZE_MAX - (sizeof KEY_TIMESTAMP - 1);
-    size_t bad = strspn(group, "-._abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789");
+    size_t bad = strspn(group, ASCII_ALPHANUMERIC "-._");
     if (length > 0 && length <= most && bad == length)
         return true;
     if (bad < length)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/time_text.h"
+#include "wire/object.h"
 
 /* Returns a JSON string. In a text that is not UTF-8 (an argument, a host name) each byte above 0x7f becomes '?'. */
 static json_t *text_of(const char *text)
@@ -38,9 +39,7 @@ char *event_line_format(const struct event_line *line, size_t *ret_size)
                              text_or_null(line->reason), "time", time, "boottime_ns", (json_int_t)line->boottime_ns);
     if (json && line->address)
         json_object_set_new(json, "address", text_or_null(line->address));
-    char *text = json ? json_dumps(json, JSON_COMPACT) : NULL;
+    char *text = json ? object_dump(json, ret_size) : NULL;
     json_decref(json);
-    if (text)
-        *ret_size = strlen(text);
     return text;
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/digest.h"
+#include "base/time_text.h"
 #include "leasehold/errors.h"
 #include "wire/object.h"
 
@@ -36,15 +37,11 @@ void fields_add_rest(struct record *r, const json_t *value)
     free(text);
 }
 
-/* Cuts between two characters, so that the name stays valid UTF-8 for people who read it. */
-static void copy_cut(char *to, const char *from, size_t max)
+void fields_copy_cut(char *to, const char *from, size_t max)
 {
-    size_t size = strlen(from);
-    if (size > max) {
-        size = max;
-        while (size > 0 && ((unsigned char)from[size] & 0xc0) == 0x80)
-            size--;
-    }
+    size_t size = strnlen(from, max);
+    while (size > 0 && ((unsigned char)from[size] & 0xc0) == 0x80)
+        size--;
     memcpy(to, from, size);
     to[size] = 0;
 }
@@ -58,6 +55,21 @@ bool fields_read_holder(const json_t *holder, struct record *r)
         return false;
     if (strlen(text) > LEASEHOLD_IDENTITY_MAX)
         fields_add_rest(r, holder);
-    copy_cut(r->holder, text, LEASEHOLD_IDENTITY_MAX);
+    fields_copy_cut(r->holder, text, LEASEHOLD_IDENTITY_MAX);
+    return true;
+}
+
+bool fields_read_time(const json_t *value, struct record *r, int64_t *ret)
+{
+    if (!value)
+        return true;
+    const char *text = object_text(value);
+    bool exact;
+    if (!text || time_text_parse_exact(text, ret, &exact) < 0)
+        return false;
+    /* The text is more exact than the number, or the number is 0, which means that there is no time. So the text itself
+     * is added to r->rest: otherwise two different times could look the same. */
+    if (!exact || *ret == 0)
+        fields_add_rest(r, value);
     return true;
 }

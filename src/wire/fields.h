@@ -23,9 +23,14 @@ json_t *fields_child(json_t *object, const char *key);
  * the record then counts as changed, too. */
 void fields_add_rest(struct record *r, const json_t *value);
 
+/* Copies at most `max` bytes and a NUL. Cuts between two characters, so that the text stays valid UTF-8. */
+void fields_copy_cut(char *to, const char *from, size_t max);
+
 /* Copies the holder's name into the record. A name that is too long is cut and added to r->rest. Returns false for a
  * value that is not a string, or that has a NUL byte: it could make two names look the same. NULL and "" mean that
  * there is no holder. */
 bool fields_read_holder(const json_t *holder, struct record *r);
+/* Reads a time of the record `r` as microseconds since 1970. Returns false for a value that is no time. NULL leaves *ret unchanged. */
+bool fields_read_time(const json_t *value, struct record *r, int64_t *ret);
 
 #endif

@@ -10,26 +10,18 @@
 #include "wire/fields.h"
 #include "wire/object.h"
 
-/* Reads a decimal number above 0. */
-static bool read_token(const char *text, uint64_t *ret)
-{
-    return text && object_resource_version_parse(text, ret) == 0;
-}
-
 static bool read_name(const json_t *value, size_t max, char *ret)
 {
-    const char *text = object_text(value);
-    if (!text || !text[0] || strlen(text) > max)
-        return false;
-    memcpy(ret, text, strlen(text) + 1);
-    return true;
+    const char *text = object_text_within(value, max);
+    if (text)
+        memcpy(ret, text, strlen(text) + 1);
+    return text != NULL;
 }
 
 static bool read_offer(const json_t *json, struct handover_offer *ret)
 {
     struct handover_offer o = { 0 };
-    if (!read_token(object_text(json_object_get(json, "token")), &o.token) ||
-        !read_name(json_object_get(json, "id"), HANDOVER_ID_MAX, o.id) ||
+    if (!object_read_decimal(json_object_get(json, "token"), &o.token) || !read_name(json_object_get(json, "id"), HANDOVER_ID_MAX, o.id) ||
         !read_name(json_object_get(json, "to"), LEASEHOLD_IDENTITY_MAX, o.to))
         return false;
     o.inexact = json_is_false(json_object_get(json, "exact"));
@@ -45,7 +37,7 @@ static bool read_request(const json_t *json, struct handover *h)
 {
     const char *to = object_text(json_object_get(json, "to"));
     uint64_t token;
-    if (!read_token(object_text(json_object_get(json, "token")), &token) || (to && strlen(to) > LEASEHOLD_IDENTITY_MAX))
+    if (!object_read_decimal(json_object_get(json, "token"), &token) || (to && strlen(to) > LEASEHOLD_IDENTITY_MAX))
         return false;
     h->token = token;
     h->inexact = json_is_false(json_object_get(json, "exact"));
@@ -69,9 +61,10 @@ static json_t *format_offer(const struct handover_offer *o)
 {
     char token[32];
     snprintf(token, sizeof token, "%" PRIu64, o->token);
-    return json_pack("{s:s, s:o*, s:s, s:s, s:s*, s:s*}", "token", token, "exact", o->inexact ? json_false() : NULL, "id", o->id, "to",
-                     o->to, "accepted", o->answer == HANDOVER_ACCEPTED ? o->by : NULL, "declined",
-                     o->answer == HANDOVER_DECLINED ? o->by : NULL);
+    const char *answer = o->answer == HANDOVER_ACCEPTED ? "accepted" : "declined";
+    bool is_answered = o->answer == HANDOVER_ACCEPTED || o->answer == HANDOVER_DECLINED;
+    return json_pack("{s:s, s:o*, s:s, s:s, s:s*}", "token", token, "exact", o->inexact ? json_false() : NULL, "id", o->id, "to", o->to,
+                     answer, is_answered ? o->by : NULL);
 }
 
 char *handover_format(const struct handover *h)
@@ -127,8 +120,13 @@ bool handover_is_about(uint64_t token, bool inexact, uint64_t term)
 bool handover_means(const char *to, const char *identity)
 {
     size_t size = strlen(to);
-    return strncmp(identity, to, size) == 0 &&
-           (!identity[size] || (identity[size] == '_' && identity[size + 1 + strspn(identity + size + 1, "0123456789abcdef")] == '\0'));
+    if (strncmp(identity, to, size) != 0)
+        return false;
+
+    const char *suffix = identity + size;
+    if (suffix[0] == '_')
+        suffix += 1 + strspn(suffix + 1, "0123456789abcdef");
+    return suffix[0] == '\0';
 }
 
 bool handover_is_to(const struct handover *h, const char *identity)

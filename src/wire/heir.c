@@ -1,10 +1,8 @@
 #include "wire/heir.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "leasehold/errors.h"
 #include "wire/managers.h"
 #include "wire/note.h"
 #include "wire/object.h"
@@ -89,11 +87,7 @@ int heir_put_address(const struct dialect *d, json_t *object, const char *group,
     char number[OBJECT_NONCE_SIZE];
     json_t *json = json_pack("{s:s, s:s, s:[s*, s*], s:o*}", "nonce", object_nonce_text(nonce, number), "address", address, "heirs",
                              heirs[0], heirs[1], "oneMachine", is_on_one_machine ? json_true() : NULL);
-    char *text = json_dumps(json, JSON_COMPACT);
-    int error = text ? note_put(d, object, group, HEIR_ADDRESS_NOTE, text) : LEASEHOLD_ERR_MEMORY;
-    free(text);
-    json_decref(json);
-    return error;
+    return note_put_json(d, object, group, HEIR_ADDRESS_NOTE, json);
 }
 
 /* Returns a field of the note `address`, or NULL if the note is not from the leader with this nonce. The caller owns the value. */
@@ -154,10 +148,6 @@ int heir_put_withdrawals(const struct dialect *d, json_t *object, const char *gr
     if (memcmp(&before, &after, sizeof after) == 0)
         return 0;
 
-    json_t *json = json_pack("{s:o}", "ids", write_ids(&after));
-    char *text = json_dumps(json, JSON_COMPACT);
-    int error = text ? note_put(d, object, group, HEIR_WITHDRAWN_NOTE, text) : LEASEHOLD_ERR_MEMORY;
-    free(text);
-    json_decref(json);
+    int error = note_put_json(d, object, group, HEIR_WITHDRAWN_NOTE, json_pack("{s:o}", "ids", write_ids(&after)));
     return error < 0 ? error : 1;
 }

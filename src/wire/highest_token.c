@@ -7,9 +7,8 @@
 uint64_t highest_token_read(const json_t *object)
 {
     const json_t *annotations = fields_get(fields_get(object, "metadata"), "annotations");
-    const char *text = object_text(fields_get(annotations, HIGHEST_TOKEN_ANNOTATION));
     uint64_t token = 0;
-    return text && object_resource_version_parse(text, &token) == 0 ? token : 0;
+    return object_read_decimal(fields_get(annotations, HIGHEST_TOKEN_ANNOTATION), &token) ? token : 0;
 }
 
 int highest_token_raise(json_t *object, uint64_t token)

@@ -29,22 +29,6 @@ static bool read_int32(const json_t *spec, const char *key, int32_t *ret)
     return true;
 }
 
-static bool read_time(const json_t *spec, const char *key, struct record *r, int64_t *ret)
-{
-    const json_t *value = fields_get(spec, key);
-    if (!value)
-        return true;
-    const char *text = object_text(value);
-    bool exact;
-    if (!text || time_text_parse_exact(text, ret, &exact) < 0)
-        return false;
-    /* The text is more exact than the number, or the number is 0, which means that there is no time. So the text itself
-     * is added to r->rest: otherwise two different times could look the same. */
-    if (!exact || *ret == 0)
-        fields_add_rest(r, value);
-    return true;
-}
-
 static bool read_transitions(const json_t *spec, int32_t *ret)
 {
     int32_t transitions = 0;
@@ -57,10 +41,13 @@ static bool read_transitions(const json_t *spec, int32_t *ret)
 static bool read_spec(const json_t *spec, struct record *r)
 {
     int32_t seconds = 0;
-    if (!json_is_object(spec) || !fields_read_holder(fields_get(spec, "holderIdentity"), r) ||
-        !read_int32(spec, "leaseDurationSeconds", &seconds) || !read_transitions(spec, &r->transitions) ||
-        !read_time(spec, "acquireTime", r, &r->acquire_us) || !read_time(spec, "renewTime", r, &r->renew_us))
+    bool has_good_holder = json_is_object(spec) && fields_read_holder(fields_get(spec, "holderIdentity"), r);
+    if (!has_good_holder || !read_int32(spec, "leaseDurationSeconds", &seconds) || !read_transitions(spec, &r->transitions))
         return false;
+    if (!fields_read_time(fields_get(spec, "acquireTime"), r, &r->acquire_us) ||
+        !fields_read_time(fields_get(spec, "renewTime"), r, &r->renew_us))
+        return false;
+
     r->duration_ms = seconds > 0 ? (int64_t)seconds * MS_PER_S : 0;
     r->kind = r->holder[0] ? RECORD_HELD : RECORD_EMPTIED;
     return true;
@@ -144,10 +131,17 @@ static int lease_put(json_t *object, const char *group, const struct record *rec
     (void)group;
     BUG_UNLESS(record->kind == RECORD_HELD ? record->holder[0] != 0 : record->kind == RECORD_EMPTIED);
     json_t *spec = fields_child(object, "spec");
-    if (!spec || fields_set(spec, "holderIdentity", json_string(record->kind == RECORD_HELD ? record->holder : "")) < 0 ||
-        set_duration(spec, record) < 0 || set_time(spec, "acquireTime", record->acquire_us) < 0 ||
-        set_time(spec, "renewTime", record->renew_us) < 0 || fields_set(spec, "leaseTransitions", json_integer(record->transitions)) < 0)
+    if (!spec)
         return LEASEHOLD_ERR_MEMORY;
+
+    int error = fields_set(spec, "holderIdentity", json_string(record->kind == RECORD_HELD ? record->holder : ""));
+    error |= set_duration(spec, record);
+    error |= set_time(spec, "acquireTime", record->acquire_us);
+    error |= set_time(spec, "renewTime", record->renew_us);
+    error |= fields_set(spec, "leaseTransitions", json_integer(record->transitions));
+    if (error != 0)
+        return LEASEHOLD_ERR_MEMORY;
+
     /* An elector that does not use marks leaves an existing mark unchanged. */
     return record->mark.present ? put_mark(object, &record->mark, mark_holder) : 0;
 }
@@ -177,8 +171,7 @@ static bool lease_refuse(const json_t *object, const char *group, char *message,
     }
     /* Released versions of Camel label their Leases this way (LeaseResourceType.Lease). Their holders are valid as long
      * as their Pods live. */
-    const char *provider = object_text(fields_get(fields_get(fields_get(object, "metadata"), "labels"), "provider"));
-    if (!provider || strcmp(provider, "camel") != 0)
+    if (!object_says(fields_get(fields_get(object, "metadata"), "labels"), "provider", "camel"))
         return false;
     snprintf(message, size,
              "Lease %.80s is labelled provider=camel: a released version of Apache Camel leads with it, which does not use leases: choose "

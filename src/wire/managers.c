@@ -62,11 +62,14 @@ static bool is_of_an_elector(const json_t *entry)
                                                         "f:" NOTE_PREFIX HEIR_ADDRESS_NOTE };
     static const char *const spec[KNOWN_MAX] = { ".",        "f:holderIdentity",  "f:leaseDurationSeconds", "f:acquireTime",
                                                  RENEW_TIME, "f:leaseTransitions" };
-    const char *operation = object_text(json_object_get(entry, "operation"));
+
+    if (!object_says(entry, "operation", "Update") || json_object_get(entry, "subresource"))
+        return false;
+
     const json_t *fields = json_object_get(entry, "fieldsV1"), *owned = json_object_get(fields, "f:metadata");
-    return operation && strcmp(operation, "Update") == 0 && !json_object_get(entry, "subresource") && json_is_object(fields) &&
-           has_only(fields, parts) && has_only(owned, metadata) && has_only(json_object_get(owned, "f:annotations"), annotations) &&
-           has_only(json_object_get(fields, "f:spec"), spec);
+    bool has_known_parts = json_is_object(fields) && has_only(fields, parts);
+    bool has_known_metadata = has_only(owned, metadata) && has_only(json_object_get(owned, "f:annotations"), annotations);
+    return has_known_parts && has_known_metadata && has_only(spec_of(entry), spec);
 }
 
 static bool is_short(const json_t *entries)
@@ -100,8 +103,10 @@ void managers_read_author(const json_t *object, struct record_version *version)
         if (version->author != RECORD_BY_LEASEHOLD && time)
             version->authored = digest_bytes(DIGEST_START, time, strlen(time));
     }
+
     const json_t *spec = json_object_get(object, "spec"); /* a ConfigMap has none */
-    if (version->author == 0 && json_array_size(entries) > 0 && spec && !json_object_get(spec, "renewTime"))
+    bool lacks_time = spec && !json_object_get(spec, "renewTime");
+    if (version->author == 0 && json_array_size(entries) > 0 && lacks_time)
         version->author = RECORD_WITHOUT_TIME;
 }
 
@@ -110,8 +115,10 @@ bool managers_can_be_short(const json_t *object)
     const json_t *entries = entries_of(object);
     struct record_version version;
     managers_read_author(object, &version);
-    if (!object_is(object, LEASE_API, "Lease") || version.author == 0 || version.author == RECORD_WITHOUT_TIME || is_short(entries))
+    bool has_author = version.author != 0 && version.author != RECORD_WITHOUT_TIME;
+    if (!object_is(object, LEASE_API, "Lease") || !has_author || is_short(entries))
         return false;
+
     for (size_t i = 0; i < json_array_size(entries); i++)
         if (!is_of_an_elector(json_array_get(entries, i)))
             return false;

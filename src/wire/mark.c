@@ -17,8 +17,7 @@ static bool read_token(const json_t *token, uint64_t *ret)
         *ret = (uint64_t)json_integer_value(token);
         return true;
     }
-    const char *text = object_text(token);
-    return text && object_resource_version_parse(text, ret) == 0;
+    return object_read_decimal(token, ret);
 }
 
 /* Older versions write no priority, which means 0. */
@@ -58,13 +57,15 @@ static bool read_fields(const json_t *json, const char *holder, struct record_ma
     const char *named = object_text(json_object_get(json, "holder"));
     const json_t *transitions = json_object_get(json, "transitions"), *duration = json_object_get(json, "leaseDurationMs");
     const json_t *released = json_object_get(json, "released");
-    if (!named || !json_is_integer(transitions) || !json_is_integer(duration) || !json_is_boolean(released))
+    bool has_numbers = json_is_integer(transitions) && json_is_integer(duration);
+    if (!named || !has_numbers || !json_is_boolean(released))
         return false;
     if (json_integer_value(transitions) < 0 || json_integer_value(transitions) > INT32_MAX || json_integer_value(duration) <= 0)
         return false;
     ret->nonce = object_nonce(json_object_get(json, "nonce"));
     if (!read_token(json_object_get(json, "token"), &ret->token) || ret->nonce == 0)
         return false;
+
     ret->present = true;
     ret->names_holder = *holder && strcmp(named, holder) == 0;
     ret->released = json_is_true(released);
@@ -73,13 +74,6 @@ static bool read_fields(const json_t *json, const char *holder, struct record_ma
     ret->priority = read_priority(json_object_get(json, "priority"));
     read_heirs(json, ret);
     return true;
-}
-
-static int64_t read_acquired(const json_t *json)
-{
-    const char *text = object_text(json_object_get(json, "acquired"));
-    int64_t us = 0;
-    return text && time_text_parse(text, &us) == 0 ? us : 0;
 }
 
 void mark_parse(const char *text, const char *holder, struct record_mark *ret, int64_t *ret_acquired_us)
@@ -95,7 +89,7 @@ void mark_parse(const char *text, const char *holder, struct record_mark *ret, i
     if (read_fields(json, holder, &mark))
         *ret = mark;
     if (mark.present && ret_acquired_us)
-        *ret_acquired_us = read_acquired(json);
+        *ret_acquired_us = object_time(json_object_get(json, "acquired"));
     json_decref(json);
 }
 
@@ -108,12 +102,13 @@ char *mark_format(const struct record_mark *mark, const char *holder, int64_t ac
                              (int)mark->transitions, "leaseDurationMs", (json_int_t)mark->duration_ms, "released", mark->released);
     if (!json)
         return NULL;
-    char *text = NULL;
-    if ((mark->token == 0 || json_object_set_new(json, "token", json_string(token)) == 0) &&
-        (mark->priority == 0 || json_object_set_new(json, "priority", json_integer(mark->priority)) == 0) &&
-        (mark->heir_lease_ms == 0 || write_heirs(json, mark) == 0) &&
-        (acquired_us == 0 || json_object_set_new(json, "acquired", json_string(acquired)) == 0))
-        text = json_dumps(json, JSON_COMPACT);
+
+    int error = mark->token ? json_object_set_new(json, "token", json_string(token)) : 0;
+    error |= mark->priority ? json_object_set_new(json, "priority", json_integer(mark->priority)) : 0;
+    error |= mark->heir_lease_ms ? write_heirs(json, mark) : 0;
+    error |= acquired_us ? json_object_set_new(json, "acquired", json_string(acquired)) : 0;
+
+    char *text = error == 0 ? json_dumps(json, JSON_COMPACT) : NULL;
     json_decref(json);
     return text;
 }

@@ -1,6 +1,7 @@
 #include "wire/note.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "leasehold/errors.h"
 #include "wire/fields.h"
@@ -33,6 +34,15 @@ int note_put(const struct dialect *d, json_t *object, const char *group, const c
     json_t *parent = d->shared ? object : fields_child(object, "metadata");
     json_t *notes = parent ? fields_child(parent, d->shared ? "data" : "annotations") : NULL;
     return notes ? fields_set(notes, key_of(d, group, name, key), json_string(text)) : LEASEHOLD_ERR_MEMORY;
+}
+
+int note_put_json(const struct dialect *d, json_t *object, const char *group, const char *name, json_t *json)
+{
+    char *text = json ? json_dumps(json, JSON_COMPACT) : NULL;
+    int error = text ? note_put(d, object, group, name, text) : LEASEHOLD_ERR_MEMORY;
+    free(text);
+    json_decref(json);
+    return error;
 }
 
 int note_put_holder(const struct dialect *d, json_t *object, const char *group, const char *name, uint64_t nonce)

@@ -17,6 +17,8 @@ json_t *note_read(const struct dialect *d, const json_t *object, const char *gro
 
 /* Returns 0 or LEASEHOLD_ERR_MEMORY. After an error the object must not be used. */
 int note_put(const struct dialect *d, json_t *object, const char *group, const char *name, const char *text);
+/* The same for a value, whose reference it takes over. `json` may be NULL when creating it has failed. */
+int note_put_json(const struct dialect *d, json_t *object, const char *group, const char *name, json_t *json);
 
 /* A note that counts only for the election that has written it. It has that one's nonce. */
 int note_put_holder(const struct dialect *d, json_t *object, const char *group, const char *name, uint64_t nonce);

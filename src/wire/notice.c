@@ -30,8 +30,7 @@ static bool another_manages_cost(const json_t *metadata)
     const json_t *entries = json_object_get(metadata, "managedFields");
     for (size_t i = 0; i < json_array_size(entries); i++) {
         const json_t *entry = json_array_get(entries, i), *fields = json_object_get(json_object_get(entry, "fieldsV1"), "f:metadata");
-        const char *manager = object_text(json_object_get(entry, "manager"));
-        bool is_ours = manager && strcmp(manager, NOTICE_MANAGER) == 0;
+        bool is_ours = object_says(entry, "manager", NOTICE_MANAGER);
         if (!is_ours && json_object_get(json_object_get(fields, "f:annotations"), "f:" NOTICE_COST))
             return true;
     }

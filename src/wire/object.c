@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/ascii.h"
 #include "election/record.h"
 #include "leasehold/errors.h"
 #include "wire/dialect.h"
@@ -52,15 +53,28 @@ const char *object_text(const json_t *value)
     return text && strlen(text) == json_string_length(value) ? text : NULL;
 }
 
-static bool says(const json_t *object, const char *key, const char *value)
+const char *object_text_within(const json_t *value, size_t most)
+{
+    size_t size = json_string_length(value);
+    return size > 0 && size <= most ? object_text(value) : NULL;
+}
+
+int64_t object_time(const json_t *value)
+{
+    const char *text = object_text(value);
+    int64_t us = 0;
+    return text && time_text_parse(text, &us) == 0 ? us : 0;
+}
+
+bool object_says(const json_t *object, const char *key, const char *text)
 {
     const char *found = object_text(json_object_get(object, key));
-    return found && strcmp(found, value) == 0;
+    return found && strcmp(found, text) == 0;
 }
 
 bool object_is(const json_t *object, const char *api_version, const char *kind)
 {
-    return says(object, "apiVersion", api_version) && says(object, "kind", kind);
+    return object_says(object, "apiVersion", api_version) && object_says(object, "kind", kind);
 }
 
 const char *object_name(const json_t *object)
@@ -116,13 +130,18 @@ int object_resource_version_parse(const char *text, uint64_t *ret)
     return 0;
 }
 
+bool object_read_decimal(const json_t *value, uint64_t *ret)
+{
+    const char *text = object_text(value);
+    return text && object_resource_version_parse(text, ret) == 0;
+}
+
 int object_version(const json_t *object, struct record_version *ret)
 {
     const json_t *metadata = json_object_get(object, "metadata");
-    const char *uid = object_text(json_object_get(metadata, "uid"));
-    const char *version = object_text(json_object_get(metadata, "resourceVersion"));
+    const char *uid = object_text_within(json_object_get(metadata, "uid"), LEASEHOLD_UID_MAX);
     uint64_t number;
-    if (!uid || !version || *uid == 0 || strlen(uid) > LEASEHOLD_UID_MAX || object_resource_version_parse(version, &number) < 0)
+    if (!uid || !object_read_decimal(json_object_get(metadata, "resourceVersion"), &number))
         return LEASEHOLD_ERR_PROTOCOL;
     memset(ret, 0, sizeof *ret);
     memcpy(ret->uid, uid, strlen(uid));
@@ -130,26 +149,20 @@ int object_version(const json_t *object, struct record_version *ret)
     return 0;
 }
 
-static bool is_alphanumeric(char c)
-{
-    return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9');
-}
-
 bool object_name_is_good(const char *name)
 {
-    size_t size = strlen(name);
-    if (size == 0 || size > OBJECT_NAME_MAX || !is_alphanumeric(name[0]) || !is_alphanumeric(name[size - 1]))
+    if (strlen(name) > OBJECT_NAME_MAX)
         return false;
-    for (size_t i = 1; i < size; i++) {
-        if (is_alphanumeric(name[i]))
-            continue;
-        if (name[i] != '-' && name[i] != '.')
+
+    /* Each part between dots begins and ends with a letter or digit. */
+    for (const char *part = name;;) {
+        size_t size = strspn(part, ASCII_LOWER ASCII_DIGITS "-");
+        if (size == 0 || part[0] == '-' || part[size - 1] == '-')
             return false;
-        /* Each part between dots begins and ends with a letter or digit. */
-        if (name[i] == '.' && (name[i - 1] == '-' || name[i - 1] == '.' || name[i + 1] == '-'))
-            return false;
+        if (part[size] != '.')
+            return part[size] == '\0';
+        part += size + 1;
     }
-    return true;
 }
 
 /* Returns the size in bytes of the UTF-8 character at *text, or 0 when it is invalid. By RFC 3629 overlong forms,

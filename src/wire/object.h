@@ -30,7 +30,14 @@ int object_parse(const char *bytes, size_t size, json_t **ret);
 /* Returns the text of a JSON string. NULL for a string that contains a NUL byte, and for any other value. Borrowed from
  * the value. */
 const char *object_text(const json_t *value);
+/* The same, but also NULL unless the text has 1 to `most` bytes. */
+const char *object_text_within(const json_t *value, size_t most);
 
+/* Returns microseconds since 1970 for a JSON string with a time, and 0 for any other value. */
+int64_t object_time(const json_t *value);
+
+/* Returns true when the member `key` is this text. */
+bool object_says(const json_t *object, const char *key, const char *text);
 /* Returns true when the object has this apiVersion and kind. */
 bool object_is(const json_t *object, const char *api_version, const char *kind);
 
@@ -51,6 +58,8 @@ char *object_dump(const json_t *object, size_t *ret_size);
 
 /* Reads a resourceVersion: decimal digits, above 0, at most 64 bits. Returns 0 and *ret, or LEASEHOLD_ERR_PROTOCOL. */
 int object_resource_version_parse(const char *text, uint64_t *ret);
+/* The same for a JSON string, such as a resourceVersion or a token. Returns false for any other value. */
+bool object_read_decimal(const json_t *value, uint64_t *ret);
 
 /* Returns true when `name` is a DNS subdomain (RFC 1123) of at most OBJECT_NAME_MAX bytes. */
 bool object_name_is_good(const char *name);

@@ -1,7 +1,6 @@
 #include "wire/once_every.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/time_text.h"
@@ -53,12 +52,10 @@ static json_t *pack_run(const struct once_every_run *run)
 
 int once_every_note_put(const struct dialect *d, json_t *object, const char *group, const struct once_every_note *note)
 {
-    size_t size;
     json_t *json = pack_run(&note->scheduled);
     bool is_whole = json && (!note->forced.start_us || json_object_set_new(json, "forced", pack_run(&note->forced)) == 0);
-    char *text = is_whole ? object_dump(json, &size) : NULL;
-    int error = text ? note_put(d, object, group, ONCE_EVERY_NOTE, text) : LEASEHOLD_ERR_MEMORY;
-    free(text);
+    if (is_whole)
+        return note_put_json(d, object, group, ONCE_EVERY_NOTE, json);
     json_decref(json);
-    return error;
+    return LEASEHOLD_ERR_MEMORY;
 }

@@ -8,16 +8,8 @@
 #include "leasehold/errors.h"
 #include "wire/object.h"
 #include "wire/request.h"
-#include "base/time_text.h"
 
 /* ---- one Pod ---- */
-
-/* Returns a string of 1 to `most` bytes, or NULL. */
-static const char *text_of(const json_t *object, const char *key, size_t most)
-{
-    const char *text = object_text(json_object_get(object, key));
-    return text && text[0] && strlen(text) <= most ? text : NULL;
-}
 
 static enum member_phase phase_of(const char *word)
 {
@@ -34,9 +26,8 @@ static bool is_ready(const json_t *status)
     json_t *condition;
     json_array_foreach(json_object_get(status, "conditions"), i, condition)
     {
-        const char *type = object_text(json_object_get(condition, "type")), *value = object_text(json_object_get(condition, "status"));
-        if (type && strcmp(type, "Ready") == 0)
-            return value && strcmp(value, "True") == 0;
+        if (object_says(condition, "type", "Ready"))
+            return object_says(condition, "status", "True");
     }
     return false;
 }
@@ -44,35 +35,30 @@ static bool is_ready(const json_t *status)
 /* Other programs may connect to this address, so it may only have the characters of an IP address. */
 static const char *address_of(const json_t *status)
 {
-    const char *text = text_of(status, "podIP", MEMBER_ADDRESS_MAX);
+    const char *text = object_text_within(json_object_get(status, "podIP"), MEMBER_ADDRESS_MAX);
     return text && strspn(text, "0123456789abcdefABCDEF.:") == strlen(text) ? text : "";
-}
-
-static int64_t time_of(const json_t *metadata, const char *key)
-{
-    const char *text = object_text(json_object_get(metadata, key));
-    int64_t us;
-    return text && time_text_parse(text, &us) == 0 ? us : 0;
 }
 
 int pod_read(const json_t *object, struct pod *ret)
 {
     const json_t *metadata = json_object_get(object, "metadata"), *status = json_object_get(object, "status");
-    const char *name = text_of(metadata, "name", MEMBER_NAME_MAX), *uid = text_of(metadata, "uid", MEMBER_UID_MAX);
-    const char *version = object_text(json_object_get(metadata, "resourceVersion"));
-    const char *node = text_of(json_object_get(object, "spec"), "nodeName", MEMBER_NODE_MAX);
+    const char *name = object_text_within(json_object_get(metadata, "name"), MEMBER_NAME_MAX);
+    const char *uid = object_text_within(json_object_get(metadata, "uid"), MEMBER_UID_MAX);
+    const char *node = object_text_within(json_object_get(json_object_get(object, "spec"), "nodeName"), MEMBER_NODE_MAX);
     const json_t *kind = json_object_get(object, "kind");
     uint64_t number;
     if (kind && !object_is(object, "v1", "Pod"))
         return LEASEHOLD_ERR_PROTOCOL;
-    if (!name || !object_name_is_good(name) || !uid || !version || object_resource_version_parse(version, &number) < 0)
+    bool has_name = name && object_name_is_good(name);
+    if (!has_name || !uid || !object_read_decimal(json_object_get(metadata, "resourceVersion"), &number))
         return LEASEHOLD_ERR_PROTOCOL;
+
     *ret = (struct pod){ .name = name,
                          .uid = uid,
                          .address = address_of(status),
                          .node = node ? node : "",
                          .version = number,
-                         .since_us = time_of(metadata, "creationTimestamp"),
+                         .since_us = object_time(json_object_get(metadata, "creationTimestamp")),
                          .phase = phase_of(object_text(json_object_get(status, "phase"))),
                          .ready = is_ready(status),
                          .terminating = json_is_string(json_object_get(metadata, "deletionTimestamp")) };
@@ -85,12 +71,13 @@ static int read_list(json_t *json, struct pod_list *ret)
 {
     const json_t *metadata = json_object_get(json, "metadata"), *items = json_object_get(json, "items");
     const json_t *token = json_object_get(metadata, "continue");
-    const char *version = object_text(json_object_get(metadata, "resourceVersion")), *next = object_text(token);
+    const char *next = object_text(token);
     uint64_t number;
-    if (!object_is(json, "v1", "PodList") || !version || object_resource_version_parse(version, &number) < 0)
+    if (!object_is(json, "v1", "PodList") || !object_read_decimal(json_object_get(metadata, "resourceVersion"), &number))
         return LEASEHOLD_ERR_PROTOCOL;
-    /* A server written in Go sends an empty list as null. */
-    if ((!json_is_array(items) && !json_is_null(items)) || (token && !next))
+
+    bool has_items = json_is_array(items) || json_is_null(items); /* a server written in Go sends an empty list as null */
+    if (!has_items || (token && !next))
         return LEASEHOLD_ERR_PROTOCOL;
     if (next && strlen(next) > POD_CONTINUE_MAX)
         return LEASEHOLD_ERR_LIMIT;

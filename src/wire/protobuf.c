@@ -1,6 +1,7 @@
 /* Decodes protobuf's wire format by the tables in wire/schema.h. */
 #include "wire/protobuf.h"
 
+#include "base/ascii.h"
 #include "base/time_text.h"
 #include "wire/schema.h"
 
@@ -107,6 +108,12 @@ static int read_item(struct decoding *d, const char *message, struct span *s, st
                 message, ret->wire);
 }
 
+/* True for a field of this wire type whose number is 1 to `last`. */
+static bool is_field(const struct item *item, enum wire_type wire, uint64_t last)
+{
+    return item->wire == (unsigned)wire && item->number >= 1 && item->number <= last;
+}
+
 /* ---- values ---- */
 
 /* Returns text as a JSON string, or NULL with an error if it is not UTF-8 or contains a NUL byte. */
@@ -124,22 +131,8 @@ static json_t *read_text(struct decoding *d, const char *where, struct span s)
 
 static json_t *read_base64(struct decoding *d, struct span s)
 {
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/=";
-    size_t bytes = length(s), used = 0;
-    char *text = malloc((bytes + 2) / 3 * 4 + 1);
-
-    for (size_t i = 0; text && i < bytes; i += 3) {
-        unsigned long group = (unsigned long)s.at[i] << 16;
-        if (i + 1 < bytes)
-            group |= (unsigned long)s.at[i + 1] << 8;
-        if (i + 2 < bytes)
-            group |= s.at[i + 2];
-        text[used++] = digits[group >> 18];
-        text[used++] = digits[group >> 12 & 63];
-        text[used++] = digits[i + 1 < bytes ? group >> 6 & 63 : 64];
-        text[used++] = digits[i + 2 < bytes ? group & 63 : 64];
-    }
-    json_t *value = text ? json_stringn(text, used) : NULL;
+    char *text = ascii_base64(s.at, length(s));
+    json_t *value = json_string(text);
     free(text);
     if (!value)
         fail_memory(d);
@@ -159,7 +152,7 @@ static int read_time(struct decoding *d, const char *where, struct span s, bool 
     while (s.at < s.end) {
         if (read_item(d, "Timestamp", &s, &item) < 0)
             return -1;
-        if (item.wire != WIRE_VARINT || item.number < 1 || item.number > 2)
+        if (!is_field(&item, WIRE_VARINT, 2))
             return fail(d, "protobuf message Timestamp in %s has a field %llu that this server does not know", where,
                         (unsigned long long)item.number);
         if (item.number == 1)
@@ -167,7 +160,9 @@ static int read_time(struct decoding *d, const char *where, struct span s, bool 
         else
             nanoseconds = (int64_t)item.varint;
     }
-    if (seconds < TIME_TEXT_LEAST_US / 1000000 || seconds > TIME_TEXT_MOST_US / 1000000 || nanoseconds < 0 || nanoseconds > 999999999)
+
+    bool is_in_range = seconds >= TIME_TEXT_LEAST_US / 1000000 && seconds <= TIME_TEXT_MOST_US / 1000000;
+    if (!is_in_range || nanoseconds < 0 || nanoseconds > 999999999)
         return fail(d, "protobuf field %s is not a time of the years 1 to 9999: %lld s and %lld ns", where, (long long)seconds,
                     (long long)nanoseconds);
     time_text_format(seconds * 1000000 + (micro ? nanoseconds / 1000 : 0), text);
@@ -186,7 +181,7 @@ static int read_raw_json(struct decoding *d, const char *where, struct span s, j
     while (s.at < s.end) {
         if (read_item(d, "FieldsV1", &s, &item) < 0)
             return -1;
-        if (item.number != 1 || item.wire != WIRE_BYTES)
+        if (!is_field(&item, WIRE_BYTES, 1))
             return fail(d, "protobuf message FieldsV1 in %s has a field %llu that this server does not know", where,
                         (unsigned long long)item.number);
     }
@@ -207,7 +202,7 @@ static int read_entry(struct decoding *d, const char *where, struct span s, bool
     while (s.at < s.end) {
         if (read_item(d, where, &s, &item) < 0)
             return -1;
-        if (item.wire != WIRE_BYTES || item.number < 1 || item.number > 2)
+        if (!is_field(&item, WIRE_BYTES, 2))
             return fail(d, "an entry of protobuf map %s has a field %llu that this server does not know", where,
                         (unsigned long long)item.number);
         parts[item.number - 1] = item.bytes;
@@ -354,7 +349,7 @@ static int read_envelope(struct decoding *d, struct span s, json_t *type, struct
     while (s.at < s.end) {
         if (read_item(d, "Unknown", &s, &item) < 0)
             return -1;
-        if (item.number < 1 || item.number > 4 || item.wire != WIRE_BYTES)
+        if (!is_field(&item, WIRE_BYTES, 4))
             return fail(d, "protobuf message Unknown has a field %llu that this server does not know: send the object as application/json",
                         (unsigned long long)item.number);
         if (item.number == 1 && read_message(d, &schema_type_meta, item.bytes, type) < 0)
@@ -433,14 +428,15 @@ bool protobuf_watch_event(const char *bytes, size_t size, char ret_type[PROTOBUF
 
     ret_type[0] = '\0';
     while (event.at < event.end) {
-        if (read_item(&d, "WatchEvent", &event, &item) < 0 || item.wire != WIRE_BYTES || item.number < 1 || item.number > 2)
+        if (read_item(&d, "WatchEvent", &event, &item) < 0 || !is_field(&item, WIRE_BYTES, 2))
             return false;
         if (item.number == 2)
             object = item.bytes;
         else if (length(item.bytes) <= PROTOBUF_EVENT_TYPE_MAX)
             snprintf(ret_type, PROTOBUF_EVENT_TYPE_MAX + 1, "%.*s", (int)length(item.bytes), (const char *)item.bytes.at);
     }
-    if (read_item(&d, "RawExtension", &object, &item) < 0 || item.wire != WIRE_BYTES || item.number != 1 || length(object) > 0)
+
+    if (read_item(&d, "RawExtension", &object, &item) < 0 || !is_field(&item, WIRE_BYTES, 1) || length(object) > 0)
         return false;
     *ret_object = (const char *)item.bytes.at;
     *ret_size = length(item.bytes);

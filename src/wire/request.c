@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/ascii.h"
 #include "leasehold/errors.h"
 
 /* Writes the text with percent-encoding, without a NUL. Returns its length. `to` NULL: only returns the length. */
@@ -14,7 +15,7 @@ static size_t encode(const char *text, char *to)
     size_t length = 0;
     for (; *text; text++) {
         unsigned char c = (unsigned char)*text;
-        bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || strchr("-._~", c);
+        bool plain = strchr(ASCII_ALPHANUMERIC "-._~", c) != NULL;
         if (to && plain)
             to[length] = (char)c;
         else if (to)

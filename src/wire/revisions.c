@@ -1,9 +1,7 @@
 #include "wire/revisions.h"
 
-#include <stdlib.h>
 #include <string.h>
 
-#include "leasehold/errors.h"
 #include "wire/note.h"
 #include "wire/object.h"
 
@@ -94,13 +92,8 @@ static json_t *pack_list(const struct revision_list *list)
 int revisions_put(const struct dialect *d, json_t *object, const char *group, const struct revisions *note)
 {
     char nonce[OBJECT_NONCE_SIZE];
-    size_t size;
     json_t *json =
         json_pack("{s:s, s:s, s:o*, s:o, s:o}", "revision", note->revision, "nonce", object_nonce_text(note->nonce, nonce), "overdue",
                   note->is_overdue ? json_true() : NULL, "proven", pack_list(&note->proven), "tried", pack_list(&note->tried));
-    char *text = json ? object_dump(json, &size) : NULL;
-    int error = text ? note_put(d, object, group, REVISIONS_NOTE, text) : LEASEHOLD_ERR_MEMORY;
-    free(text);
-    json_decref(json);
-    return error;
+    return note_put_json(d, object, group, REVISIONS_NOTE, json);
 }

@@ -276,7 +276,8 @@ void schema_path(const struct schema_place *place, char ret[SCHEMA_PATH_BYTES])
 
 const struct schema_field *schema_merged(const struct schema_field *field, const json_t *value)
 {
-    return field && field->merge_key && json_is_array(value) ? field : NULL;
+    bool has_key = field && field->merge_key;
+    return has_key && json_is_array(value) ? field : NULL;
 }
 
 /* Only plain values can be keys: comparing large trees with each other could take very long. */
@@ -284,7 +285,8 @@ static bool is_same_item(const char *key, const json_t *a, const json_t *b)
 {
     const json_t *left = key[0] != '\0' ? json_object_get(a, key) : a;
     const json_t *right = key[0] != '\0' ? json_object_get(b, key) : b;
-    return left && right && !json_is_object(left) && !json_is_array(left) && json_equal(left, right);
+    bool is_plain = left && !json_is_object(left) && !json_is_array(left);
+    return is_plain && right && json_equal(left, right);
 }
 
 size_t schema_item_place(const json_t *list, const char *merge_key, const json_t *item)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "leasehold/errors.h"
+#include "wire/fields.h"
 #include "wire/object.h"
 
 /* Copies as much of a server's text as fits, for people to read: only whole characters, and spaces instead of control
@@ -11,19 +12,10 @@
 static void copy_text(char *to, size_t max, const json_t *value)
 {
     const char *from = json_string_value(value);
-    size_t size = from ? strlen(from) : 0;
-    if (size > max) {
-        size = max;
-        while (size > 0 && ((unsigned char)from[size] & 0xc0) == 0x80)
-            size--;
-    }
-    for (size_t i = 0; i < size; i++) {
-        unsigned char c = (unsigned char)from[i];
-        if (c < 0x20 || c == 0x7f)
-            c = ' ';
-        to[i] = (char)c;
-    }
-    to[size] = 0;
+    fields_copy_cut(to, from ? from : "", max);
+    for (; *to; to++)
+        if ((unsigned char)*to < 0x20 || *to == 0x7f)
+            *to = ' ';
 }
 
 /* Copies a word that will be compared. A word that is too long is left out, not cut. */
@@ -64,8 +56,8 @@ int status_parse(const char *bytes, size_t size, struct status *ret)
 
 bool status_names_absent(const struct status *status, const char *resource, const char *name)
 {
-    return strcmp(status->reason, "NotFound") == 0 && (status->code == 404 || status->code == 0) && strcmp(status->kind, resource) == 0 &&
-           strcmp(status->name, name) == 0;
+    bool is_not_found = strcmp(status->reason, "NotFound") == 0 && (status->code == 404 || status->code == 0);
+    return is_not_found && strcmp(status->kind, resource) == 0 && strcmp(status->name, name) == 0;
 }
 
 /* A missing right is reported as `… is forbidden: User "…" cannot …`. */
@@ -78,22 +70,27 @@ bool status_is_admission(const struct status *status)
 
 void right_rule(const struct right *right, char *ret, size_t size)
 {
-    const char *name = right->name;
-    snprintf(ret, size, "apiGroups: [\"%s\"], resources: [\"%s\"], %s%s%sverbs: [\"%s\"]", right->api_group, right->resource,
-             name ? "resourceNames: [\"" : "", name ? name : "", name ? "\"], " : "", right->verbs ? right->verbs : right->verb);
+    const char *verbs = right->verbs ? right->verbs : right->verb;
+    if (right->name)
+        snprintf(ret, size, "apiGroups: [\"%s\"], resources: [\"%s\"], resourceNames: [\"%s\"], verbs: [\"%s\"]", right->api_group,
+                 right->resource, right->name, verbs);
+    else
+        snprintf(ret, size, "apiGroups: [\"%s\"], resources: [\"%s\"], verbs: [\"%s\"]", right->api_group, right->resource, verbs);
 }
 
 void right_explain_refusal(const struct right *right, const struct status *status, char *ret, size_t size)
 {
     char rule[1024];
-    const char *namespace_ = right->namespace_;
+    const char *namespace_ = right->namespace_ ? right->namespace_ : "";
     if (status_is_admission(status)) {
-        snprintf(ret, size, "the API server refuses to %s %s in namespace %.80s: %.400s", right->verb, right->resource,
-                 namespace_ ? namespace_ : "", status->message);
+        snprintf(ret, size, "the API server refuses to %s %s in namespace %.80s: %.400s", right->verb, right->resource, namespace_,
+                 status->message);
         return;
     }
+
+    const char *scope = right->namespace_ ? "namespace " : "all namespaces";
+    const char *role = right->namespace_ ? "Role" : "ClusterRole";
     right_rule(right, rule, sizeof rule);
     snprintf(ret, size, "the API server forbids to %s %s in %s%.80s: add a rule to the %s: %s (it says: %.200s)", right->verb,
-             right->resource, namespace_ ? "namespace " : "all namespaces", namespace_ ? namespace_ : "",
-             namespace_ ? "Role" : "ClusterRole", rule, status->message[0] ? status->message : "nothing");
+             right->resource, scope, namespace_, role, rule, status->message[0] ? status->message : "nothing");
 }

@@ -1,0 +1,14 @@
+/* Sets of characters for strspn() and strchr(), which do not depend on the locale as isalnum() does, and bytes as ASCII text. */
+#ifndef LEASEHOLD_BASE_ASCII_H
+#define LEASEHOLD_BASE_ASCII_H
+
+#include <stddef.h>
+
+#define ASCII_DIGITS "0123456789"
+#define ASCII_LOWER "abcdefghijklmnopqrstuvwxyz"
+#define ASCII_ALPHANUMERIC ASCII_LOWER "ABCDEFGHIJKLMNOPQRSTUVWXYZ" ASCII_DIGITS
+
+/* Returns base64 with padding. The caller frees it. NULL when out of memory. */
+char *ascii_base64(const unsigned char *data, size_t size);
+
+#endif
