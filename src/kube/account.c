@@ -72,14 +72,18 @@ static int apply_overrides(struct kube_config *c, const struct kube_overrides *o
     struct kubeconfig k = { 0 };
     char *server = c->server, *host = c->host, *prefix = c->path_prefix;
     int error = kube_replace(&k.server, server, NULL) == 0 && kube_override(&k, o) == 0 ? 0 : kube_fail_memory(message);
-    if (error == 0 && (k.token || k.token_file || k.username)) {
+
+    bool replaces_token = k.token || k.token_file || k.username;
+    bool replaces_authority = k.ca_file || k.ca_data || k.insecure_skip_tls_verify;
+    if (error == 0 && replaces_token) {
         c->token = kube_text_free(c->token);
         c->token_file = kube_text_free(c->token_file);
     }
-    if (error == 0 && (k.ca_file || k.ca_data || k.insecure_skip_tls_verify)) {
+    if (error == 0 && replaces_authority) {
         kube_bytes_free(&c->ca);
         c->ca_file = kube_text_free(c->ca_file);
     }
+
     struct kube_bytes trusted = c->ca;
     char *trusted_file = c->ca_file;
     c->ca = (struct kube_bytes){ NULL, 0 };
@@ -93,6 +97,7 @@ static int apply_overrides(struct kube_config *c, const struct kube_overrides *o
     }
     if (error == 0)
         error = kube_set_user(c, &origin, &k);
+
     kube_text_free(server);
     kube_text_free(host);
     kube_text_free(prefix);
@@ -111,8 +116,7 @@ int kube_load_account(struct kube_config *c, const struct kube_options *options,
     if (error == 0)
         error = apply_overrides(c, &options->overrides, message);
     if (error == 0 && namespace_name) {
-        kube_text_free(c->namespace_name);
-        c->namespace_name = NULL;
+        c->namespace_name = kube_text_free(c->namespace_name);
         error = kube_set_namespace(c, namespace_name, "the kubeconfig", message);
     }
     kube_text_free(namespace_name);

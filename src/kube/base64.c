@@ -26,10 +26,12 @@ int kube_base64_decode(const char *text, size_t size, struct kube_bytes *ret)
     bool good = true;
     for (size_t i = 0; i < size && good; i++) {
         char c = text[i];
-        if (c == ' ' || c == '\n' || c == '\r' || c == '\t')
+        if (c != '\0' && strchr(" \n\r\t", c))
             continue;
+
         int value = value_of(c);
-        if (c == '=' && digits % 4 + padding >= 2 && padding < 2 && digits % 4 != 0) {
+        bool may_be_padded = digits % 4 != 0 && digits % 4 + padding >= 2 && padding < 2;
+        if (c == '=' && may_be_padded) {
             padding++;
         } else if (value >= 0 && padding == 0) {
             bits = bits << 6 | (unsigned)value;
@@ -40,6 +42,7 @@ int kube_base64_decode(const char *text, size_t size, struct kube_bytes *ret)
             good = false;
         }
     }
+
     if (!good || (digits + padding) % 4 != 0) {
         explicit_bzero(data, used);
         free(data);
@@ -48,21 +51,4 @@ int kube_base64_decode(const char *text, size_t size, struct kube_bytes *ret)
     data[used] = '\0';
     *ret = (struct kube_bytes){ data, used };
     return 0;
-}
-
-char *kube_base64_encode(const unsigned char *data, size_t size)
-{
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/=";
-    char *text = malloc((size + 2) / 3 * 4 + 1), *end = text;
-    for (size_t i = 0; text && i < size; i += 3) {
-        size_t left = size - i;
-        unsigned bits = (unsigned)data[i] << 16 | (left > 1 ? (unsigned)data[i + 1] << 8 : 0) | (left > 2 ? data[i + 2] : 0);
-        *end++ = digits[bits >> 18];
-        *end++ = digits[bits >> 12 & 63];
-        *end++ = digits[left > 1 ? bits >> 6 & 63 : 64];
-        *end++ = digits[left > 2 ? bits & 63 : 64];
-    }
-    if (text)
-        *end = '\0';
-    return text;
 }

@@ -119,14 +119,15 @@ static bool read_again(struct kube_certificates *c, int64_t boot_ns)
     bool has_files = config->ca_file || config->client_certificate_file || config->client_key_file;
     if (!has_files && !c->widened)
         return false;
+
     c->message[0] = '\0';
     const struct kube_reading *old = c->latest;
     bool authority = c->widened ? kube_authorities_read(config, c->machine_file, &ca, c->message)
                                 : read_one(c, config->ca_file, "CERTIFICATE", &old->ca, &ca);
     bool pair = read_one(c, config->client_certificate_file, "CERTIFICATE", &old->certificate, &certificate) &&
                 read_one(c, config->client_key_file, "PRIVATE KEY", &old->key, &key);
-    struct kube_reading *reading =
-        reading_new(authority ? &ca : &old->ca, pair ? &certificate : &old->certificate, pair ? &key : &old->key);
+    const struct kube_bytes *trusted = authority ? &ca : &old->ca;
+    struct kube_reading *reading = pair ? reading_new(trusted, &certificate, &key) : reading_new(trusted, &old->certificate, &old->key);
     if (reading && reading_equal(reading, old))
         reading = kube_reading_unref(reading);
     kube_bytes_free(&ca);
@@ -134,6 +135,7 @@ static bool read_again(struct kube_certificates *c, int64_t boot_ns)
     kube_bytes_free(&key);
     if (!reading)
         return false;
+
     if (c->proven && reading_equal(reading, c->proven)) { /* the same as the proven one: its connections can be used again */
         kube_reading_unref(reading);
         reading = c->proven;

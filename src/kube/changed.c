@@ -37,7 +37,7 @@ static bool reads_a_pipe(const struct kube_options *options)
 
 static bool same(const char *a, const char *b)
 {
-    return a == b || (a && b && strcmp(a, b) == 0);
+    return a && b ? strcmp(a, b) == 0 : a == b;
 }
 
 static bool same_list(char *const *a, char *const *b)
@@ -60,8 +60,8 @@ static bool same_exec(const struct kube_exec *a, const struct kube_exec *b)
 {
     if (!a || !b)
         return a == b;
-    return same(a->api_version, b->api_version) && same(a->command, b->command) && same_list(a->arguments, b->arguments) &&
-           same_list(a->environment, b->environment) && same(a->cluster, b->cluster);
+    bool same_call = same(a->command, b->command) && same_list(a->arguments, b->arguments) && same_list(a->environment, b->environment);
+    return same_call && same(a->api_version, b->api_version) && same(a->cluster, b->cluster);
 }
 
 static bool same_address(const struct kube_config *a, const struct kube_config *b)
@@ -78,15 +78,24 @@ static bool reaches_token(const struct kube_config *now, const struct kube_confi
     return reaches;
 }
 
+static bool same_tls(const struct kube_config *a, const struct kube_config *b)
+{
+    bool same_check = same(a->tls_server_name, b->tls_server_name) && a->insecure_skip_tls_verify == b->insecure_skip_tls_verify;
+    bool same_pair = same_bytes(a->client_certificate_file, &a->client_certificate, b->client_certificate_file, &b->client_certificate) &&
+                     same_bytes(a->client_key_file, &a->client_key, b->client_key_file, &b->client_key) &&
+                     same(a->key_passphrase, b->key_passphrase);
+    return same_check && same_bytes(a->ca_file, &a->ca, b->ca_file, &b->ca) && same_pair;
+}
+
 static bool same_user(const struct kube_config *a, const struct kube_config *b)
 {
-    return same(a->tls_server_name, b->tls_server_name) && a->insecure_skip_tls_verify == b->insecure_skip_tls_verify &&
-           same_bytes(a->ca_file, &a->ca, b->ca_file, &b->ca) &&
-           same_bytes(a->client_certificate_file, &a->client_certificate, b->client_certificate_file, &b->client_certificate) &&
-           same_bytes(a->client_key_file, &a->client_key, b->client_key_file, &b->client_key) &&
-           same(a->key_passphrase, b->key_passphrase) && same(a->username, b->username) && same(a->password, b->password) &&
-           same(a->token_file, b->token_file) && (a->token_file || reaches_token(a, b)) && same(a->proxy.username, b->proxy.username) &&
-           same(a->proxy.password, b->proxy.password) && same_exec(a->exec, b->exec) && same(a->impersonation, b->impersonation);
+    bool same_password = same(a->username, b->username) && same(a->password, b->password);
+    bool same_proxy_user = same(a->proxy.username, b->proxy.username) && same(a->proxy.password, b->proxy.password);
+    if (!same_tls(a, b) || !same_password || !same_proxy_user)
+        return false;
+
+    bool same_token = same(a->token_file, b->token_file) && (a->token_file || reaches_token(a, b));
+    return same_token && same_exec(a->exec, b->exec) && same(a->impersonation, b->impersonation);
 }
 
 enum kube_change kube_config_changed(const struct kube_options *options, const struct kube_config *config)

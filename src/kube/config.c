@@ -52,7 +52,8 @@ static void __attribute__((format(printf, 3, 4))) log_decision(const struct kube
 static void withhold_credentials(const struct kube_config *c, struct kubeconfig *k, const struct kube_options *options)
 {
     bool is_near = kube_host_is_loopback(c->host) && !k->proxy_url;
-    if (kube_has_scheme(k->server) && (c->tls || is_near || options->credentials_over_http))
+    bool may_send = c->tls || is_near || options->credentials_over_http;
+    if (kube_has_scheme(k->server) && may_send)
         return;
     const char *withheld = kube_forget_user(k);
     if (withheld)
@@ -138,13 +139,16 @@ static int load_into(struct kube_config *c, const struct kube_options *options, 
     int error = kube_files_read(options, &files, message);
     if (error != 0)
         return error;
+
     if (files.count > 0) {
         error = load_files(c, &files, options, message);
         kube_files_free(&files);
+        if (error != KUBECONFIG_NAMES_NO_CLUSTER)
+            return error;
         /* If the user has named a kubeconfig, do not use the service account instead. The file may come from a Secret that is not mounted
          * yet, and we would connect to another cluster. */
-        if (error != KUBECONFIG_NAMES_NO_CLUSTER || !in_pod || kube_given(options->kubeconfig))
-            return error == KUBECONFIG_NAMES_NO_CLUSTER ? LEASEHOLD_ERR_CONFIG : error;
+        if (!in_pod || kube_given(options->kubeconfig))
+            return LEASEHOLD_ERR_CONFIG;
         passed_over = true;
         snprintf(why, sizeof why, "%s", message);
         message[0] = '\0';
@@ -152,6 +156,7 @@ static int load_into(struct kube_config *c, const struct kube_options *options, 
         passed_over = true;
         snprintf(why, sizeof why, "no file that KUBECONFIG names exists (%.*s)", KUBE_SHOW(list));
     }
+
     const struct {
         const char *kind, *name;
     } chosen[] = { { "context", options->context }, { "cluster", options->overrides.cluster }, { "user", options->overrides.user } };

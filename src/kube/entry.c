@@ -5,6 +5,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/ascii.h"
 #include "kube/internal.h"
 #include "kube/kubeconfig.h"
 #include "leasehold/errors.h"
@@ -54,12 +55,9 @@ enum { KUBE_NAMESPACE_MAX = 63 };
 static bool namespace_is_good(const char *name)
 {
     size_t size = strlen(name);
-    if (size == 0 || size > KUBE_NAMESPACE_MAX || name[0] == '-' || name[size - 1] == '-')
+    if (size == 0 || size > KUBE_NAMESPACE_MAX)
         return false;
-    for (; *name != '\0'; name++)
-        if ((*name < 'a' || *name > 'z') && (*name < '0' || *name > '9') && *name != '-')
-            return false;
-    return true;
+    return name[0] != '-' && name[size - 1] != '-' && strspn(name, ASCII_LOWER ASCII_DIGITS "-") == size;
 }
 
 int kube_set_namespace(struct kube_config *c, const char *name, const char *where, char message[MESSAGE_MAX])
@@ -219,6 +217,7 @@ static int set_token(struct kube_config *c, const struct kube_origin *origin, co
     if (k->token && !kube_token_good(k->token))
         return kube_fail(origin->message, LEASEHOLD_ERR_CONFIG, "%s is too long for a token, or contains bytes that are not allowed in one",
                          name_field(origin, "token", kube_given(o->token), name));
+
     if (k->token_file) {
         char reason[KUBE_REASON_MAX];
         int error = resolve_path(origin, k->token_file, &c->token_file);
@@ -231,9 +230,12 @@ static int set_token(struct kube_config *c, const struct kube_origin *origin, co
                              kube_given(o->token_file) ? "--token-file" : name_field(origin, "tokenFile", false, name), c->token_file,
                              reason);
     }
-    if (k->token && !(c->token = strdup(k->token)))
-        return kube_fail_memory(origin->message);
-    return k->id_token && !k->token && !k->username ? set_id_token(c, origin, k) : 0;
+
+    if (k->token) {
+        c->token = strdup(k->token);
+        return c->token ? 0 : kube_fail_memory(origin->message);
+    }
+    return k->id_token && !k->username ? set_id_token(c, origin, k) : 0;
 }
 
 static int set_password(struct kube_config *c, const struct kube_origin *origin, const struct kubeconfig *k)
@@ -268,11 +270,10 @@ static int set_certificate(struct kube_config *c, const struct kube_origin *orig
         error = kube_check_pem(certificate, &c->client_certificate, "CERTIFICATE", false, origin->message);
     if (error == 0)
         error = kube_check_pem(key, &c->client_key, "PRIVATE KEY", c->key_passphrase != NULL, origin->message);
-    if (error == 0 && (!c->client_certificate.data) != (!c->client_key.data))
-        error =
-            kube_fail(origin->message, LEASEHOLD_ERR_CONFIG, "%s: %s has a %s without a %s: give both", origin->file, origin->owner,
-                      !c->client_key.data ? "client-certificate" : "client-key", !c->client_key.data ? "client-key" : "client-certificate");
-    return error;
+    if (error != 0 || (!c->client_certificate.data) == (!c->client_key.data))
+        return error;
+    return kube_fail(origin->message, LEASEHOLD_ERR_CONFIG, "%s: %s has a %s: give both", origin->file, origin->owner,
+                     c->client_key.data ? "client-key without a client-certificate" : "client-certificate without a client-key");
 }
 
 int kube_set_user(struct kube_config *c, struct kube_origin *origin, struct kubeconfig *k)

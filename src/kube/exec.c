@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/ascii.h"
 #include "kube/internal.h"
 
 static void free_list(char **list)
@@ -44,14 +45,16 @@ static bool put(json_t *object, const char *key, const char *text)
 char *kube_exec_cluster(const struct kube_exec_cluster *cluster, const char *config)
 {
     json_t *object = json_object();
-    char *authority = cluster->ca.data ? kube_base64_encode(cluster->ca.data, cluster->ca.size) : NULL;
-    bool good = object && (!cluster->ca.data || authority) && put(object, "server", cluster->server) &&
-                put(object, "tls-server-name", cluster->tls_server_name) &&
-                (!cluster->insecure_skip_tls_verify || json_object_set_new(object, "insecure-skip-tls-verify", json_true()) == 0) &&
-                put(object, "certificate-authority-data", authority) && put(object, "proxy-url", cluster->proxy_url);
-    json_t *more = good && config ? json_loads(config, JSON_DECODE_ANY, NULL) : NULL;
+    char *authority = cluster->ca.data ? ascii_base64(cluster->ca.data, cluster->ca.size) : NULL;
+    bool good = object && (!cluster->ca.data || authority);
+
+    good = good && put(object, "server", cluster->server) && put(object, "tls-server-name", cluster->tls_server_name);
+    if (good && cluster->insecure_skip_tls_verify)
+        good = json_object_set_new(object, "insecure-skip-tls-verify", json_true()) == 0;
+    good = good && put(object, "certificate-authority-data", authority) && put(object, "proxy-url", cluster->proxy_url);
     if (good && config)
-        good = json_object_set_new(object, "config", more) == 0;
+        good = json_object_set_new(object, "config", json_loads(config, JSON_DECODE_ANY, NULL)) == 0;
+
     char *text = good ? json_dumps(object, JSON_COMPACT) : NULL;
     json_decref(object);
     free(authority);

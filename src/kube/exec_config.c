@@ -71,7 +71,8 @@ static int finish(struct kube_config *c, struct kube_exec *exec, const struct ku
 int kube_exec_finish(struct kube_config *c, struct kube_exec *exec, const struct kube_exec_place *place, char message[MESSAGE_MAX])
 {
     /* Any other credential from the file or the settings takes precedence, as with kubectl. */
-    if (c->token || c->token_file || c->username || c->client_certificate.data) {
+    bool has_token = c->token || c->token_file;
+    if (has_token || c->username || c->client_certificate.data) {
         kube_exec_free(exec);
         return 0;
     }

@@ -55,7 +55,8 @@ static ssize_t read_all(int fd, bool is_pipe, unsigned char *data, size_t max)
         if (is_pipe && !wait_for_pipe(fd))
             return -1;
         ssize_t n = read(fd, data + size, max + 1 - size);
-        if (n < 0 && (errno == EINTR || (is_pipe && errno == EAGAIN)))
+        bool may_retry = errno == EINTR || (is_pipe && errno == EAGAIN);
+        if (n < 0 && may_retry)
             continue;
         if (n < 0)
             return -1;
@@ -76,14 +77,17 @@ static int read_open(int fd, bool takes_pipe, size_t max, struct kube_bytes *ret
         snprintf(reason, KUBE_REASON_MAX, "it is %s", S_ISDIR(st.st_mode) ? "a folder" : "not a regular file");
         return LEASEHOLD_ERR_CONFIG;
     }
+
     /* The file may grow while it is read. So allow for a little more than its present size, but never more than max. */
-    size_t room = !is_pipe && st.st_size >= 0 && (uintmax_t)st.st_size < max ? (size_t)st.st_size + 4096 : max;
+    bool has_size = !is_pipe && st.st_size >= 0;
+    size_t room = has_size && (uintmax_t)st.st_size < max ? (size_t)st.st_size + 4096 : max;
     room = room < max ? room : max;
     unsigned char *data = malloc(room + 2);
     if (!data) {
         snprintf(reason, KUBE_REASON_MAX, "no memory is left");
         return LEASEHOLD_ERR_MEMORY;
     }
+
     ssize_t size = read_all(fd, is_pipe, data, room);
     if (size >= 0 && (size_t)size <= room) {
         data[size] = '\0';

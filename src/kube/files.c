@@ -61,8 +61,11 @@ static int add_list(struct kube_files *files, const char *list, bool needed, boo
             error = add(files, path, size, message);
         free(path);
     }
+
     *ret_named = first != NULL;
-    return error == 0 && files->count == 0 && first && needed ? add(files, first, first_size, message) : error;
+    if (error != 0 || files->count > 0)
+        return error;
+    return first && needed ? add(files, first, first_size, message) : 0;
 }
 
 static int add_home(struct kube_files *files, const char *home, char *message)

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/ascii.h"
 #include "kube/internal.h"
 #include "kube/kubeconfig.h"
 #include "leasehold/errors.h"
@@ -24,8 +25,8 @@ char *kube_extra_line(const char *key, const char *value)
         return NULL;
     /* As in client-go: "%XX" for '%' and for characters that are not allowed in the name of a header. */
     for (; *key != '\0'; key++) {
-        bool letter = (*key >= 'a' && *key <= 'z') || (*key >= 'A' && *key <= 'Z') || (*key >= '0' && *key <= '9');
-        fprintf(to, letter || strchr("!#$&'*+-.^_`|~", *key) ? "%c" : "%%%02X", (unsigned char)*key);
+        bool is_allowed = strchr(ASCII_ALPHANUMERIC "!#$&'*+-.^_`|~", *key) != NULL;
+        fprintf(to, is_allowed ? "%c" : "%%%02X", (unsigned char)*key);
     }
     fprintf(to, ": %s", value);
     if (fclose(to) == 0)
@@ -52,15 +53,19 @@ static int read_extra(const char *pairs, FILE *to, char *message)
         size = strcspn(pairs, "\n");
         if (size == 0)
             continue;
-        char *key = strndup(pairs, size), *equals = key ? strchr(key, '=') : NULL;
-        if (key && (!equals || equals == key || equals[1] == '\0')) {
+
+        char *key = strndup(pairs, size);
+        if (!key)
+            return kube_fail_memory(message);
+        char *equals = strchr(key, '=');
+        if (!equals || equals == key || equals[1] == '\0') {
             int error = kube_fail(message, LEASEHOLD_ERR_CONFIG, "--as-user-extra is \"%.*s\": write KEY=VALUE", KUBE_SHOW(key));
             free(key);
             return error;
         }
-        if (equals)
-            *equals = '\0';
-        char *line = equals ? kube_extra_line(key, equals + 1) : NULL;
+
+        *equals = '\0';
+        char *line = kube_extra_line(key, equals + 1);
         if (line)
             fprintf(to, "%s\n", line);
         free(key);
@@ -112,7 +117,8 @@ int kube_override_extra(char **extra, const char *pairs, char message[MESSAGE_MA
 
 int kube_impersonate(const struct kubeconfig *k, const char *where, char **ret_lines, char message[MESSAGE_MAX])
 {
-    if (!k->as && !k->as_uid && !k->as_groups && !k->as_extra)
+    bool has_details = k->as_uid || k->as_groups || k->as_extra;
+    if (!k->as && !has_details)
         return 0;
     if (!k->as)
         return kube_fail(message, LEASEHOLD_ERR_CONFIG, "%s has a uid, groups or extras to impersonate, but no user: give one with --as",
@@ -120,6 +126,7 @@ int kube_impersonate(const struct kubeconfig *k, const char *where, char **ret_l
     if (!kube_line_good(k->as) || (k->as_uid && !kube_line_good(k->as_uid)))
         return kube_fail(message, LEASEHOLD_ERR_CONFIG, "%s has a user to impersonate whose name or uid contains a control character",
                          where);
+
     char *lines = NULL;
     size_t size = 0;
     FILE *to = open_memstream(&lines, &size);

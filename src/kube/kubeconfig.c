@@ -43,9 +43,11 @@ static void read_provider(struct kube_yaml *yaml, yaml_node_t *user, const char 
     else if (kube_yaml_get(yaml, user, where, "exec"))
         yaml->error =
             kube_fail(yaml->message, LEASEHOLD_ERR_CONFIG, "%s: %s has both auth-provider and exec: remove one", yaml->file, where);
+
     yaml_node_t *config = kube_yaml_mapping(yaml, provider, where, "config");
     read_text(yaml, config, where, "id-token", &k->id_token);
-    if (yaml->error == 0 && !k->id_token && !k->token && !k->token_file && !k->username)
+    bool has_other_credential = k->token || k->token_file || k->username;
+    if (yaml->error == 0 && !k->id_token && !has_other_credential)
         yaml->error =
             kube_fail(yaml->message, LEASEHOLD_ERR_CONFIG,
                       "%s: %s uses auth-provider oidc, but has no id-token yet: log in with the provider's program", yaml->file, where);
@@ -162,7 +164,9 @@ static void read_cluster(struct kubeconfig_files *files, const struct kubeconfig
 /* Appends a line to *ret, and frees `line`. `line` NULL means that its allocation failed, which becomes the error. */
 static void add_line(struct kube_yaml *yaml, char *line, char **ret)
 {
-    char *lines = line ? kube_text_new("%s%s%s", *ret ? *ret : "", *ret ? "\n" : "", line) : NULL;
+    char *lines = NULL;
+    if (line)
+        lines = *ret ? kube_text_new("%s\n%s", *ret, line) : strdup(line);
     if (!lines) {
         yaml->error = kube_fail_memory(yaml->message);
     } else {

@@ -55,9 +55,12 @@ struct kube_login *kube_login_new(const struct kube_files *files, const struct k
     login->user_source = k->user_source;
     login->context_was_current = !kube_given(choice->context);
     login->purpose = purpose_of(k);
-    bool failed = !login->purpose || kube_replace(&login->context, k->context, NULL) ||
-                  kube_replace(&login->cluster, choice->cluster, NULL) || kube_replace(&login->user, choice->user, NULL) ||
-                  kube_replace(&login->server, choice->server, NULL);
+    int error = kube_replace(&login->context, k->context, NULL);
+    error |= kube_replace(&login->cluster, choice->cluster, NULL);
+    error |= kube_replace(&login->user, choice->user, NULL);
+    error |= kube_replace(&login->server, choice->server, NULL);
+
+    bool failed = !login->purpose || error != 0;
     for (size_t i = 0; i < files->count && !failed; i++) {
         const char *path = files->paths[i];
         if (kube_replace_path(&login->paths[i], path, NULL) != 0) /* a working directory that was removed has no name */

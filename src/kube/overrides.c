@@ -15,10 +15,8 @@ int kube_replace(char **field, const char *text, char **other)
         return 0;
     kube_text_free(*field);
     *field = strdup(text);
-    if (other) {
-        kube_text_free(*other);
-        *other = NULL;
-    }
+    if (other)
+        *other = kube_text_free(*other);
     return *field ? 0 : LEASEHOLD_ERR_MEMORY;
 }
 
@@ -64,8 +62,11 @@ const char *kube_forget_user(struct kubeconfig *k)
 static bool override_cluster(struct kubeconfig *k, const struct kube_overrides *o)
 {
     /* The tls-server-name of the file belongs to the file's server, so it is cleared. Data takes precedence over a file. */
-    bool failed = kube_replace(&k->server, o->server, &k->tls_server_name) || kube_replace(&k->tls_server_name, o->tls_server_name, NULL) ||
-                  kube_replace_path(&k->ca_file, o->ca_file, &k->ca_data) || kube_replace(&k->ca_data, o->ca_data, NULL);
+    int error = kube_replace(&k->server, o->server, &k->tls_server_name);
+    error |= kube_replace(&k->tls_server_name, o->tls_server_name, NULL);
+    error |= kube_replace_path(&k->ca_file, o->ca_file, &k->ca_data);
+    error |= kube_replace(&k->ca_data, o->ca_data, NULL);
+
     bool trusts = kube_given(o->ca_file) || kube_given(o->ca_data);
     if (trusts)
         k->insecure_skip_tls_verify = false;
@@ -76,7 +77,7 @@ static bool override_cluster(struct kubeconfig *k, const struct kube_overrides *
             k->ca_data = kube_text_free(k->ca_data);
         }
     }
-    return !failed;
+    return error == 0;
 }
 
 static bool override_user(struct kubeconfig *k, const struct kube_overrides *o)
@@ -87,14 +88,19 @@ static bool override_user(struct kubeconfig *k, const struct kube_overrides *o)
         k->token = kube_text_free(k->token);
         k->token_file = kube_text_free(k->token_file);
     }
-    bool failed = kube_replace_path(&k->certificate_file, o->certificate_file, &k->certificate_data) ||
-                  kube_replace(&k->certificate_data, o->certificate_data, NULL) ||
-                  kube_replace_path(&k->key_file, o->key_file, &k->key_data) || kube_replace(&k->key_data, o->key_data, NULL) ||
-                  kube_replace(&k->token, o->token, NULL) || kube_replace_path(&k->token_file, o->token_file, NULL) ||
-                  kube_replace(&k->username, o->username, NULL) || kube_replace(&k->password, o->password, NULL) ||
-                  kube_replace(&k->as, o->as, NULL) || kube_replace(&k->as_uid, o->as_uid, NULL) ||
-                  kube_replace(&k->as_groups, o->as_groups, NULL);
-    return !failed;
+
+    int error = kube_replace_path(&k->certificate_file, o->certificate_file, &k->certificate_data);
+    error |= kube_replace(&k->certificate_data, o->certificate_data, NULL);
+    error |= kube_replace_path(&k->key_file, o->key_file, &k->key_data);
+    error |= kube_replace(&k->key_data, o->key_data, NULL);
+    error |= kube_replace(&k->token, o->token, NULL);
+    error |= kube_replace_path(&k->token_file, o->token_file, NULL);
+    error |= kube_replace(&k->username, o->username, NULL);
+    error |= kube_replace(&k->password, o->password, NULL);
+    error |= kube_replace(&k->as, o->as, NULL);
+    error |= kube_replace(&k->as_uid, o->as_uid, NULL);
+    error |= kube_replace(&k->as_groups, o->as_groups, NULL);
+    return error == 0;
 }
 
 int kube_override(struct kubeconfig *k, const struct kube_overrides *o)

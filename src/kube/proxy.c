@@ -1,6 +1,7 @@
 /* Chooses the proxy for the server: proxy-url of the cluster, or the one of the environment. The rules are those of Go, and so of
  * kubectl. */
 #include <arpa/inet.h>
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,13 +23,6 @@ void kube_proxy_clear(struct kube_proxy *proxy)
 
 /* ---- the URL of a proxy ---- */
 
-static int hex_digit(char c)
-{
-    static const char digits[] = "0123456789abcdef";
-    const char *found = c != '\0' ? strchr(digits, c >= 'A' && c <= 'F' ? c + ('a' - 'A') : c) : NULL;
-    return found ? (int)(found - digits) : -1;
-}
-
 /* Decodes %XX in a username or password. Returns NULL if the text is not valid, or when out of memory. */
 static char *decode(const char *text, size_t size)
 {
@@ -36,9 +30,8 @@ static char *decode(const char *text, size_t size)
     for (size_t i = 0; decoded && i < size; i++) {
         int c = (unsigned char)text[i];
         if (c == '%') {
-            int high = size - i > 2 ? hex_digit(text[i + 1]) : -1;
-            int low = high >= 0 ? hex_digit(text[i + 2]) : -1;
-            c = low >= 0 ? high * 16 + low : 0;
+            bool has_digits = size - i > 2 && isxdigit((unsigned char)text[i + 1]) && isxdigit((unsigned char)text[i + 2]);
+            c = has_digits ? (int)strtol((const char[]){ text[i + 1], text[i + 2], '\0' }, NULL, 16) : 0;
             i += 2;
         }
         if (c < ' ' || c == 0x7f) {
@@ -146,12 +139,15 @@ static bool is_in_network(const char *address, const char *bits_text, const char
 {
     unsigned char network[16], a[16];
     char *end;
-    if (!parse_address(address, network) || !parse_address(host, a) || (strchr(address, ':') != NULL) != (strchr(host, ':') != NULL))
+    bool four = !strchr(address, ':'), is_same_family = four == !strchr(host, ':');
+    if (!parse_address(address, network) || !parse_address(host, a) || !is_same_family)
         return false;
-    bool four = !strchr(address, ':');
+
     unsigned long bits = strtoul(bits_text, &end, 10);
-    if (bits_text[0] < '0' || bits_text[0] > '9' || *end != '\0' || bits > (four ? 32 : 128))
+    bool is_number = bits_text[0] >= '0' && bits_text[0] <= '9' && *end == '\0';
+    if (!is_number || bits > (four ? 32 : 128))
         return false;
+
     bits += four ? 96 : 0;
     for (unsigned long i = 0; i < bits; i++)
         if (((network[i / 8] ^ a[i / 8]) >> (7 - i % 8)) & 1)
@@ -171,8 +167,11 @@ static bool matches(char *entry, const char *host, uint16_t port)
         *slash = '\0';
         return is_in_network(entry, slash + 1, host);
     }
+
     char *colon = strrchr(entry, ':'), *bracket = strrchr(entry, ']');
-    if (colon && (strchr(entry, ':') == colon || (bracket && colon == bracket + 1))) {
+    bool is_only_colon = colon && strchr(entry, ':') == colon;
+    bool follows_bracket = bracket && colon == bracket + 1;
+    if (is_only_colon || follows_bracket) {
         if (colon[1] != '\0' && strtoul(colon + 1, NULL, 10) != port)
             return false;
         *colon = '\0';
@@ -183,6 +182,7 @@ static bool matches(char *entry, const char *host, uint16_t port)
     }
     if (parse_address(entry, one))
         return parse_address(host, other) && memcmp(one, other, sizeof one) == 0;
+
     entry += strncmp(entry, "*.", 2) == 0;
     size_t size = strlen(entry), host_size = strlen(host);
     if (size == 0 || host_size < size || strcasecmp(host + host_size - size, entry) != 0)

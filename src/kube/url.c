@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/ascii.h"
 #include "kube/internal.h"
 #include "leasehold/errors.h"
 
@@ -15,16 +16,10 @@ bool kube_host_good(const char *host)
     if (strchr(host, ':'))
         return inet_pton(AF_INET6, host, &address) == 1;
     size_t size = strlen(host);
-    if (size == 0 || size > KUBE_HOST_MAX || host[0] == '.' || host[0] == '-')
+    if (size == 0 || size > KUBE_HOST_MAX)
         return false;
-    for (const char *c = host; *c != '\0'; c++) {
-        bool letter = (*c >= 'a' && *c <= 'z') || (*c >= 'A' && *c <= 'Z') || (*c >= '0' && *c <= '9');
-        if (!letter && *c != '-' && *c != '.' && *c != '_')
-            return false;
-        if (*c == '.' && c[1] == '.')
-            return false;
-    }
-    return true;
+    bool has_empty_part = host[0] == '.' || strstr(host, "..");
+    return !has_empty_part && host[0] != '-' && strspn(host, ASCII_ALPHANUMERIC "-._") == size;
 }
 
 bool kube_has_scheme(const char *text)

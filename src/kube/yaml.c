@@ -42,8 +42,10 @@ static bool has_many_tags(const char *text, size_t size)
     static const char tag[] = "%TAG";
     const char *end = text + size;
     size_t count = 0;
-    for (const char *at = text; count <= YAML_TAGS_MAX && (at = memmem(at, (size_t)(end - at), tag, strlen(tag))); at++)
-        count += at == text || at[-1] == '\n' || at[-1] == '\r' || (unsigned char)at[-1] >= 0x80; /* U+0085 and U+2028 end lines, too */
+    for (const char *at = text; count <= YAML_TAGS_MAX && (at = memmem(at, (size_t)(end - at), tag, strlen(tag))); at++) {
+        unsigned char before = at == text ? '\n' : (unsigned char)at[-1];
+        count += before == '\n' || before == '\r' || before >= 0x80; /* U+0085 and U+2028 end lines, too */
+    }
     return count > YAML_TAGS_MAX;
 }
 
@@ -174,8 +176,9 @@ void kube_yaml_fail_memory(struct kube_yaml *yaml)
 
 static bool is_word(const yaml_node_t *node, const char *text)
 {
-    return node && node->type == YAML_SCALAR_NODE && node->data.scalar.length == strlen(text) &&
-           memcmp(node->data.scalar.value, text, node->data.scalar.length) == 0;
+    if (!node || node->type != YAML_SCALAR_NODE)
+        return false;
+    return node->data.scalar.length == strlen(text) && memcmp(node->data.scalar.value, text, node->data.scalar.length) == 0;
 }
 
 bool kube_yaml_is_null(const yaml_node_t *node)
@@ -313,10 +316,12 @@ yaml_node_t *kube_yaml_named(struct kube_yaml *yaml, yaml_node_t *root, const ch
         yaml->error = kube_fail(yaml->message, LEASEHOLD_ERR_CONFIG, "%s: %s must be a list", yaml->file, list);
         return NULL;
     }
+
     for (yaml_node_item_t *item = items->data.sequence.items.start; item < items->data.sequence.items.top; item++) {
         yaml_node_t *node = yaml_document_get_node(yaml->document, *item);
         const char *its_name = kube_yaml_text(yaml, node, list, "name");
-        if (yaml->error == 0 && node && node->type == YAML_MAPPING_NODE && strcmp(its_name ? its_name : "", name) == 0)
+        bool is_readable = yaml->error == 0 && node && node->type == YAML_MAPPING_NODE;
+        if (is_readable && strcmp(its_name ? its_name : "", name) == 0)
             return node;
     }
     return NULL;

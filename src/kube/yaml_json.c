@@ -21,22 +21,14 @@ struct reading {
 
 static json_t *value_of(struct reading *j, yaml_node_t *node);
 
-static bool is_one_of(const char *text, const char *const *words)
-{
-    while (*words && strcmp(text, *words) != 0)
-        words++;
-    return *words != NULL;
-}
-
 /* Returns the value of a word without quotes that is null, a boolean or a number; NULL if it is text. The rules are those of YAML 1.1, as
  * in Kubernetes: y is true. */
-static json_t *plain(const char *text)
+static json_t *plain(const yaml_node_t *node, const char *text)
 {
-    static const char *const nulls[] = { "", "~", "null", "Null", "NULL", NULL };
     bool truth;
     char *end;
 
-    if (is_one_of(text, nulls))
+    if (kube_yaml_is_null(node))
         return json_null();
     if (kube_yaml_is_truth(text, &truth))
         return json_boolean(truth);
@@ -59,7 +51,7 @@ static json_t *scalar(struct reading *j, const yaml_node_t *node)
         j->yaml->error = kube_fail(j->yaml->message, LEASEHOLD_ERR_CONFIG, "%s has a text with a NUL in it", j->yaml->file);
         return NULL;
     }
-    json_t *value = node->data.scalar.style == YAML_PLAIN_SCALAR_STYLE ? plain(text) : NULL;
+    json_t *value = node->data.scalar.style == YAML_PLAIN_SCALAR_STYLE ? plain(node, text) : NULL;
     return value ? value : json_string(text);
 }
 
@@ -100,12 +92,14 @@ static json_t *value_of(struct reading *j, yaml_node_t *node)
 {
     json_t *value = NULL;
     j->bytes += node && node->type == YAML_SCALAR_NODE ? node->data.scalar.length : 0;
-    if (!node || j->depth >= KUBE_YAML_DEPTH_MAX || ++j->nodes > VALUES_MAX || j->bytes > BYTES_MAX) {
+    bool is_too_large = j->depth >= KUBE_YAML_DEPTH_MAX || ++j->nodes > VALUES_MAX || j->bytes > BYTES_MAX;
+    if (!node || is_too_large) {
         j->yaml->error =
             kube_fail(j->yaml->message, LEASEHOLD_ERR_CONFIG, "%s: a value has more than %d levels or %d values in it, or %d MiB of text",
                       j->yaml->file, KUBE_YAML_DEPTH_MAX, VALUES_MAX, BYTES_MAX >> 20);
         return NULL;
     }
+
     j->depth++;
     if (node->type == YAML_SCALAR_NODE)
         value = scalar(j, node);

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "base/ascii.h"
 #include "kube/internal.h"
 #include "leasehold/errors.h"
 
@@ -57,7 +58,7 @@ static void what_is_encoded_decodes_to_the_same(void **state)
         data[i] = (unsigned char)(i * 167);
     for (size_t size = 0; size <= sizeof data; size++) {
         struct kube_bytes bytes;
-        char *text = kube_base64_encode(data, size);
+        char *text = ascii_base64(data, size);
         assert_int_equal(kube_base64_decode(text, strlen(text), &bytes), 0);
         assert_int_equal(bytes.size, size);
         assert_memory_equal(bytes.data, data, size);
