@@ -5,6 +5,8 @@
 #include <string.h>
 #include <yaml.h>
 
+#include "base/yaml_limits.h"
+
 struct walk {
     struct entries *all;
     const char *file;
@@ -150,16 +152,53 @@ static int read_document(struct walk *w, yaml_parser_t *parser)
     return error < 0 ? error : more;
 }
 
-int flatten_yaml(struct entries *all, const char *file, const char *text)
+/* A first pass, which stops at the first excess. It leaves errors of syntax to read_document(). */
+static int check_limits(struct walk *w, yaml_parser_t *parser)
 {
-    struct walk w = { .all = all, .file = file };
+    int depth = 0, anchors = 0;
+    yaml_event_t event;
+    while (yaml_parser_parse(parser, &event) && event.type != YAML_STREAM_END_EVENT) {
+        size_t line = event.start_mark.line + 1;
+        depth += event.type == YAML_SEQUENCE_START_EVENT || event.type == YAML_MAPPING_START_EVENT;
+        depth -= event.type == YAML_SEQUENCE_END_EVENT || event.type == YAML_MAPPING_END_EVENT;
+        anchors += yaml_limits_has_anchor(&event);
+        yaml_event_delete(&event);
+
+        if (depth > YAML_DEPTH_MAX)
+            return entries_fail(w->all, "%.200s:%zu: the YAML is too deep: it may have %d levels", w->file, line, YAML_DEPTH_MAX);
+        if (anchors > YAML_ANCHORS_MAX)
+            return entries_fail(w->all, "%.200s:%zu: the YAML has more than %d anchors: use fewer", w->file, line, YAML_ANCHORS_MAX);
+    }
+
+    bool is_out_of_memory = event.type != YAML_STREAM_END_EVENT && !parser->problem;
+    return is_out_of_memory ? LEASEHOLD_ERR_MEMORY : 0;
+}
+
+static int read_documents(struct walk *w, yaml_parser_t *parser)
+{
+    int result = 1;
+    while (result == 1)
+        result = read_document(w, parser);
+    return result;
+}
+
+static int run_pass(struct walk *w, const char *text, int (*pass)(struct walk *w, yaml_parser_t *parser))
+{
     yaml_parser_t parser;
     if (!yaml_parser_initialize(&parser))
         return LEASEHOLD_ERR_MEMORY;
     yaml_parser_set_input_string(&parser, (const unsigned char *)text, strlen(text));
-    int result = 1;
-    while (result == 1)
-        result = read_document(&w, &parser);
+    int result = pass(w, &parser);
     yaml_parser_delete(&parser);
     return result;
+}
+
+int flatten_yaml(struct entries *all, const char *file, const char *text)
+{
+    if (yaml_limits_has_many_tags(text, strlen(text)))
+        return entries_fail(all, "%.200s has more than %d lines of %%TAG: remove them", file, YAML_TAGS_MAX);
+
+    struct walk w = { .all = all, .file = file };
+    int error = run_pass(&w, text, check_limits);
+    return error < 0 ? error : run_pass(&w, text, read_documents);
 }

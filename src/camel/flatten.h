@@ -4,7 +4,7 @@
 
 #include "camel/entries.h"
 
-/* Aliases can make a document endless, so there are limits. */
+/* Aliases can make a document endless, so there are limits for the entries. base/yaml_limits.h has those for the text. */
 enum { FLATTEN_DEPTH_MAX = 32, FLATTEN_KEY_MAX = 1024, FLATTEN_BYTES_MAX = 4 << 20 };
 
 /* Adds the entries of all documents in `text`. Returns 0, or an error that all->error explains. */

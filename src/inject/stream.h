@@ -8,8 +8,8 @@
 
 #include "base/message.h"
 
-/* Each alias counts as a copy of its value. */
-enum { STREAM_BYTES_MAX = 32 << 20, STREAM_VALUES_MAX = 1000000, STREAM_DEPTH_MAX = 100, STREAM_ALIASES_MAX = 10000 };
+/* Each alias counts as a copy of its value. base/yaml_limits.h has more limits. */
+enum { STREAM_BYTES_MAX = 32 << 20, STREAM_VALUES_MAX = 1000000, STREAM_ALIASES_MAX = 10000 };
 
 /* Reads YAML or JSON. Returns the documents that are not empty, or NULL and a message. */
 json_t *stream_read(const char *text, size_t size, char message[MESSAGE_MAX]);

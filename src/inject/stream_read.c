@@ -2,6 +2,7 @@
 #include <string.h>
 #include <yaml.h>
 
+#include "base/yaml_limits.h"
 #include "inject/stream.h"
 #include "inject/tree.h"
 
@@ -38,7 +39,7 @@ static bool count_one(struct reader *r, size_t bytes, size_t depth)
 {
     r->bytes += bytes;
     return within(r, ++r->values, STREAM_VALUES_MAX, "values") && within(r, r->bytes, STREAM_BYTES_MAX, "bytes") &&
-           within(r, depth, STREAM_DEPTH_MAX, "levels");
+           within(r, depth, YAML_DEPTH_MAX, "levels");
 }
 
 static bool count_all(struct reader *r, json_t *node, size_t depth)
@@ -225,6 +226,10 @@ static json_t *read_node(struct reader *r, size_t depth)
 
 static void read_yaml(struct reader *r, const char *text, size_t size, json_t *documents)
 {
+    if (yaml_limits_has_many_tags(text, size)) {
+        snprintf(r->message, MESSAGE_MAX, "the input has more than %d lines of %%TAG: remove them", YAML_TAGS_MAX);
+        return;
+    }
     if (!yaml_parser_initialize(&r->parser)) {
         snprintf(r->message, MESSAGE_MAX, "out of memory");
         return;

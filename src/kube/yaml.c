@@ -2,10 +2,11 @@
 
 #include <string.h>
 
+#include "base/yaml_limits.h"
 #include "kube/internal.h"
 #include "leasehold/errors.h"
 
-enum { YAML_MERGES_MAX = 100, YAML_TAGS_MAX = 10 };
+enum { YAML_MERGES_MAX = 100 };
 
 /* Reports the line at which libyaml stopped, but not its text, which may be a secret. */
 static int explain_error(const char *file, const yaml_parser_t *parser, char message[MESSAGE_MAX])
@@ -21,40 +22,12 @@ struct yaml_count {
     size_t depth, nodes, aliases, anchors, documents;
 };
 
-/* True if the event has an anchor. The numbers of anchors and %TAG lines are limited, because libyaml compares each one with all before
- * it. */
-static bool has_anchor(const yaml_event_t *event)
-{
-    switch (event->type) {
-    case YAML_SCALAR_EVENT:
-        return event->data.scalar.anchor != NULL;
-    case YAML_SEQUENCE_START_EVENT:
-        return event->data.sequence_start.anchor != NULL;
-    case YAML_MAPPING_START_EVENT:
-        return event->data.mapping_start.anchor != NULL;
-    default:
-        return false;
-    }
-}
-
-static bool has_many_tags(const char *text, size_t size)
-{
-    static const char tag[] = "%TAG";
-    const char *end = text + size;
-    size_t count = 0;
-    for (const char *at = text; count <= YAML_TAGS_MAX && (at = memmem(at, (size_t)(end - at), tag, strlen(tag))); at++) {
-        unsigned char before = at == text ? '\n' : (unsigned char)at[-1];
-        count += before == '\n' || before == '\r' || before >= 0x80; /* U+0085 and U+2028 end lines, too */
-    }
-    return count > YAML_TAGS_MAX;
-}
-
 /* Counts one event. Returns which limit is exceeded, or NULL. */
 static const char *count_event(const yaml_event_t *event, bool alone, struct yaml_count *count)
 {
     const size_t most = alone ? KUBE_YAML_NODES_MAX : KUBE_YAML_FILE_NODES_MAX;
     const char *many = alone ? "more than 50000 values" : "more than 1000000 values";
-    if (has_anchor(event) && ++count->anchors > KUBE_YAML_ALIASES_MAX)
+    if (yaml_limits_has_anchor(event) && ++count->anchors > YAML_ANCHORS_MAX)
         return "more than 1000 anchors";
     switch (event->type) {
     case YAML_DOCUMENT_START_EVENT:
@@ -77,12 +50,12 @@ static const char *count_event(const yaml_event_t *event, bool alone, struct yam
     }
 }
 
-_Static_assert(KUBE_YAML_ALIASES_MAX == 1000 && KUBE_YAML_NODES_MAX == 50000 && KUBE_YAML_FILE_NODES_MAX == 1000000 &&
-                   KUBE_YAML_DEPTH_MAX == 32,
+_Static_assert(YAML_ANCHORS_MAX == 1000 && KUBE_YAML_ALIASES_MAX == 1000 && KUBE_YAML_NODES_MAX == 50000 &&
+                   KUBE_YAML_FILE_NODES_MAX == 1000000 && KUBE_YAML_DEPTH_MAX == 32,
                "the sentences above say so");
 
-/* Returns 0, or an error and its message. For text from a request (`alone`) UTF-8 is required, because has_many_tags() finds no %TAG
- * line in UTF-16. */
+/* Returns 0, or an error and its message. For text from a request (`alone`) UTF-8 is required, because yaml_limits_has_many_tags() finds no
+ * %TAG line in UTF-16. */
 static int open_parser(yaml_parser_t *parser, const char *text, size_t size, bool alone, char message[MESSAGE_MAX])
 {
     if (!yaml_parser_initialize(parser))
@@ -98,7 +71,7 @@ static int open_parser(yaml_parser_t *parser, const char *text, size_t size, boo
 static int check(const char *file, const char *text, size_t size, bool alone, char message[MESSAGE_MAX])
 {
     yaml_parser_t parser;
-    if (has_many_tags(text, size))
+    if (yaml_limits_has_many_tags(text, size))
         return kube_fail(message, LEASEHOLD_ERR_CONFIG, "%s has more than %d lines of %%TAG, which is over the limit", file, YAML_TAGS_MAX);
     int error = open_parser(&parser, text, size, alone, message);
     if (error != 0)

@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "base/yaml_limits.h"
 #include "camel/file.h"
 #include "camel/flatten.h"
 #include "camel/profiles.h"
@@ -266,7 +267,7 @@ static void placeholders_need_a_value_only_where_it_counts(void **state)
 /* Returns `begin`, then `count` times `before` and `after` with a number between them, then `count` times `end`. */
 static const char *repeated(const char *begin, const char *before, const char *after, const char *end, int count)
 {
-    static char text[4096];
+    static char text[256 << 10];
     int size = snprintf(text, sizeof text, "%s", begin);
     for (int i = 0; i < count; i++)
         size += snprintf(text + size, sizeof text - (size_t)size, "%s%d%s", before, i, after);
@@ -287,6 +288,22 @@ static void limits_are_named(void **state)
     assert_non_null(strstr(o->warnings[OPTIONS_WARNINGS_MAX - 1], "further warnings"));
 }
 
+/* Without these limits, libyaml needs seconds for a file of this size. */
+static void yaml_has_the_limits_of_all_readers(void **state)
+{
+    (void)state;
+    reads(repeated("---\nspring.routes: ", "[", ", ", "]", YAML_DEPTH_MAX - 1));
+    rejects(repeated("---\nspring.routes: ", "[", ", ", "]", YAML_DEPTH_MAX), "f:2: the YAML is too deep: it may have 100 levels");
+    rejects(repeated("---\na: b\n---\nspring.routes: ", "[", ", ", "", 20000), "f:4: the YAML is too deep");
+    reads(repeated("---\nspring.routes:\n", "- [", "]\n", "", 2 * YAML_DEPTH_MAX));
+
+    reads(repeated("---\nspring.routes:\n", "- &a", " b\n", "", YAML_ANCHORS_MAX));
+    rejects(repeated("---\nspring.routes:\n", "- &a", " b\n", "", YAML_ANCHORS_MAX + 1), "f:1003: the YAML has more than 1000 anchors");
+
+    reads(repeated("", "%TAG !a", "! b\n", "---\n", YAML_TAGS_MAX));
+    rejects(repeated("", "%TAG !a", "! b\n", "---\n", YAML_TAGS_MAX + 1), "more than 10 lines of %TAG");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -300,6 +317,7 @@ int main(void)
         cmocka_unit_test_teardown(files_of_profiles_and_variables_override, ends),
         cmocka_unit_test_teardown(placeholders_need_a_value_only_where_it_counts, ends),
         cmocka_unit_test_teardown(limits_are_named, ends),
+        cmocka_unit_test_teardown(yaml_has_the_limits_of_all_readers, ends),
     };
     return cmocka_run_group_tests(tests, ends, NULL);
 }

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "base/yaml_limits.h"
 #include "inject/stream.h"
 
 static void passes(const char *input, const char *expected)
@@ -83,11 +84,13 @@ static void errors_name_the_place(void **state)
 static void limits(void **state)
 {
     (void)state;
-    reads_repeated("", "- ", STREAM_DEPTH_MAX - 1, "a", NULL);
-    reads_repeated("", "- ", STREAM_DEPTH_MAX, "a", "levels");
-    reads_repeated("- &a [b]\n", "- ", STREAM_DEPTH_MAX - 1, "*a", "levels");
+    reads_repeated("", "- ", YAML_DEPTH_MAX - 1, "a", NULL);
+    reads_repeated("", "- ", YAML_DEPTH_MAX, "a", "levels");
+    reads_repeated("- &a [b]\n", "- ", YAML_DEPTH_MAX - 1, "*a", "levels");
     reads_repeated("[&a b", ",*a", STREAM_ALIASES_MAX, "]", NULL);
     reads_repeated("[&a b", ",*a", STREAM_ALIASES_MAX + 1, "]", "aliases");
+    reads_repeated("", "%TAG !a! b\n--- c\n...\n", YAML_TAGS_MAX, "", NULL);
+    reads_repeated("", "%TAG !a! b\n--- c\n...\n", YAML_TAGS_MAX + 1, "", "more than 10 lines of %TAG");
     reads_repeated("[", "true,", STREAM_VALUES_MAX - 2, "true]", NULL);
     reads_repeated("[", "true,", STREAM_VALUES_MAX - 1, "true]", "values");
     reads_repeated("", "                ", STREAM_BYTES_MAX / 16, "", NULL);
