@@ -35,8 +35,7 @@ class Candidate:
         self.out_path, self.log_path = folder / f"{name}.out", folder / f"{name}.log"
         self.events_path, self.stamps_path = folder / f"{name}.events", folder / f"{name}.stamps"
         self.frozen: list[int] = []
-        self.stamps_offset = 0
-        self.stamps_found: list[tuple[int, int]] = []
+        self.stamps_read: dict[pathlib.Path, tuple[int, list[tuple[int, int]]]] = {}  # so many bytes, and their stamps
 
         with open(self.out_path, "ab") as out, open(self.log_path, "ab") as log:
             options: dict[str, Any] = {"stdin": subprocess.DEVNULL, "stdout": out, "stderr": log, **popen}
@@ -93,22 +92,28 @@ class Candidate:
 
     def sees(self, event: str, **fields: object) -> Any:
         """Waits for the first event of this name with these fields, and returns it."""
-        wanted = {"event": event, **fields}.items()
-        return wait_for(lambda: next((one for one in self.events() if wanted <= one.items()), None), lambda: f"{event} {fields} of\n{self.tell()}")
+        fields["event"] = event
+        return wait_for(lambda: next((one for one in self.events() if fields.items() <= one.items()), None), lambda: f"{fields} of\n{self.tell()}")
 
-    def stamps(self) -> list[tuple[int, int]]:
-        """(boot time in ns, worker) of each stamp so far; see overlap.py. Reads only the new part of the file."""
-        if self.stamps_path.exists():
-            with open(self.stamps_path, "rb") as file:
-                file.seek(self.stamps_offset)
+    def stamps(self, path: pathlib.Path | None = None) -> list[tuple[int, int]]:
+        """(boot time in ns, worker) of each stamp so far; see overlap.py. Reads only the new part of the file.
+
+        A program that works in its own process may stamp its name. Then the worker is its pid.
+        """
+        path = path or self.stamps_path
+        offset, found = self.stamps_read.get(path, (0, []))
+        if path.exists():
+            with open(path, "rb") as file:
+                file.seek(offset)
                 text = file.read()
             text = text[: text.rfind(b"\n") + 1]
-            self.stamps_offset += len(text)
-            self.stamps_found += [(int(fields[0]), int(fields[1])) for fields in map(bytes.split, text.splitlines())]
-        return self.stamps_found
+            for at, worker, *_ in map(bytes.split, text.splitlines()):
+                found.append((int(at), int(worker) if worker.isdigit() else self.process.pid))
+            self.stamps_read[path] = offset + len(text), found
+        return found
 
     def tell(self) -> str:
         """The ends of its files, for the report of a failure."""
-        paths = [path for path in (self.log_path, self.out_path, self.events_path) if path.exists()]
+        paths = [path for path in dict.fromkeys((self.log_path, self.out_path, self.events_path)) if path.exists()]
         lines = [line for path in paths for line in path.read_text(errors="replace").splitlines()[-LINES_IN_REPORT:]]
         return "\n    ".join([f"--- {self}: exit {self.process.poll()}", *lines])

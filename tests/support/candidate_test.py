@@ -57,6 +57,11 @@ def test_stamps_of_a_file_that_grows(candidate: Candidate) -> None:
     assert candidate.stamps() == [(10, 7), (300, 8)]
 
 
+def test_a_name_as_the_worker_in_another_file(candidate: Candidate, tmp_path: pathlib.Path) -> None:
+    (tmp_path / "other").write_text("10 a\n")
+    assert (candidate.stamps(tmp_path / "other"), candidate.stamps()) == ([(10, candidate.process.pid)], [])
+
+
 def test_events(candidate: Candidate) -> None:
     assert candidate.events() == []
     candidate.events_path.write_text('{"event": "x", "n": 1}\n{"event": "x", "n": 2, "more": []}\n{"eve')
