@@ -484,6 +484,10 @@ bool election_is_leading(const struct election *e, leasehold_time now);
 /* Returns how long candidates wait for the holder of the present record, in nanoseconds. 0: the record names no holder. */
 int64_t election_recorded_lease(const struct election *e);
 
+/* Returns how long candidates may wait if we do not release the lock, in nanoseconds: the long lease if our record names heirs, or an
+ * unanswered write does. */
+int64_t election_unreleased_lease(const struct election *e);
+
 /* Returns the leader that was last reported by leader_changed. "": none, or not known yet. The string is part of *e. */
 const char *election_leader(const struct election *e);
 

@@ -66,6 +66,14 @@ leasehold_time election_expires_at(const struct election *e)
     return e->observed.wait_until;
 }
 
+int64_t election_unreleased_lease(const struct election *e)
+{
+    const struct record *r = &e->observed.record;
+    if (record_is_held_by(r, e->nonce) && r->mark.heir[0])
+        return election_recorded_lease(e);
+    return e->outlive.named[0] ? election_settings_long_lease_ns(&e->settings) : e->settings.lease_duration_ns;
+}
+
 leasehold_time election_acquire_at(const struct election *e)
 {
     return e->observed.acquire_at;

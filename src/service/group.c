@@ -146,12 +146,23 @@ static void report_leader(leasehold_group *g)
         leader_pod_look_up(g->leader_pod, election_leader(&g->election));
 }
 
+static void describe_unreleased(const leasehold_group *g, char ret[MESSAGE_MAX])
+{
+    char lease[SETTING_DURATION_MAX];
+    int64_t lease_ns = election_unreleased_lease(&g->election);
+    bool is_long = lease_ns > election_settings(&g->election)->lease_duration_ns;
+    setting_duration_text(lease_ns, lease);
+    snprintf(ret, MESSAGE_MAX, "%s %s/%s could not be released: other candidates wait until its lease of %s expires%s", g->lock_kind,
+             g->namespace_, g->lock_name, lease, is_long ? ", unless they are heirs or learn of a withdrawal" : "");
+}
+
 static void report_warning(leasehold_group *g, const struct election_update *u)
 {
-    char text[MESSAGE_MAX], lease[SETTING_DURATION_MAX], foreign[SETTING_DURATION_MAX], recorded[SETTING_DURATION_MAX];
+    char text[MESSAGE_MAX], lease[SETTING_DURATION_MAX], wait[SETTING_DURATION_MAX], recorded[SETTING_DURATION_MAX];
     const struct election *e = &g->election;
+    int64_t wait_ns = time_max(election_expires_at(e).boot_ns - election_known_at(e).boot_ns, 0);
     setting_duration_text(election_settings(e)->lease_duration_ns, lease);
-    setting_duration_text(election_settings(e)->foreign_lease_ns, foreign);
+    setting_duration_text(wait_ns / NS_PER_MS * NS_PER_MS, wait);
     setting_duration_text(election_recorded_lease(e), recorded);
     const char *kind = g->lock_kind, *space = g->namespace_, *name = g->lock_name;
     switch (u->warning) {
@@ -164,19 +175,18 @@ static void report_warning(leasehold_group *g, const struct election_update *u)
     case ELECTION_WARNING_NO_DURATION:
         snprintf(text, sizeof text,
                  "the record of %.80s in %s %s/%s has no lease duration: waiting for %s after its last change (option foreign-lease)",
-                 election_record(e)->holder, kind, space, name, recorded);
+                 election_record(e)->holder, kind, space, name, wait);
         break;
     case ELECTION_WARNING_UNREADABLE:
         snprintf(text, sizeof text, "the record in %s %s/%s cannot be read: replacing it %s after its last change", kind, space, name,
-                 foreign);
+                 wait);
         break;
     case ELECTION_WARNING_TAMPERED:
         snprintf(text, sizeof text, "our record in %s %s/%s was emptied, removed or damaged while we led: %s", kind, space, name,
                  u->stop_work ? "stepping down" : "writing it again");
         break;
     case ELECTION_WARNING_NOT_RELEASED:
-        snprintf(text, sizeof text, "%s %s/%s could not be released: other candidates wait until its lease of %s expires", kind, space,
-                 name, lease);
+        describe_unreleased(g, text);
         break;
     case ELECTION_WARNING_LONG_LEASE:
         snprintf(text, sizeof text,

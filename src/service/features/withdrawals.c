@@ -162,13 +162,25 @@ static void set_timer(struct withdrawal_news *n)
     timers_set(&g->service->timers, &n->timer, at);
 }
 
+static void give_up(struct withdrawal_news *n)
+{
+    leasehold_group *g = n->group;
+    char lease[SETTING_DURATION_MAX];
+    setting_duration_text(election_recorded_lease(&g->election), lease);
+    if (g->lingers && has_news(n))
+        service_log(g->service, LEASEHOLD_LOG_WARNING,
+                    "%s: the withdrawal could not be written: if the leader and all heirs end like this, new candidates wait for %s",
+                    g->name, lease);
+    stop_lingering(g);
+}
+
 static void on_timer(struct timer *timer)
 {
     struct withdrawal_news *n = HEAP_OWNER(timer, struct withdrawal_news, timer);
     leasehold_group *g = n->group;
     int64_t now_ns = service_now(g->service).boot_ns;
     if (now_ns >= n->give_up_ns)
-        stop_lingering(g);
+        give_up(n);
     if (now_ns >= withdraw_at(n))
         take_new_seat(g);
     if (g->lingers || has_news(n))

@@ -1,27 +1,42 @@
-/* When a candidate reports a wait for the long lease (service/features/long_wait.h). tests/e2e/cli_long_wait.py runs the command. */
+/* When a candidate reports a wait for the long lease (service/features/long_wait.h), and which waits its other warnings name.
+ * tests/e2e/cli_long_wait.py runs the command. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
 
 #include "election/declared.h"
 #include "script.h"
+#include "service/features/heirs.h"
 #include "service/group.h"
 #include "service/metrics.h"
+#include "wire/dialect.h"
+#include "wire/heir.h"
 
 enum { LEADER = 0xa0000, HEIR = 0xb0000, SHORT_MS = 15000, LONG_MS = 3600000 };
 
 static struct script *w;
 static leasehold_group *g;
 static int lines;
+static char logged[8192];
 
 static void count(void *user, int level, const char *line)
 {
     (void)user;
     (void)level;
     lines += strstr(line, "waiting for the long lease") != NULL;
+    size_t used = strlen(logged);
+    snprintf(logged + used, sizeof logged - used, "%s\n", line);
+}
+
+static void expect_logged(const char *part)
+{
+    if (!strstr(logged, part))
+        fail_msg("no `%s` in: %s", part, logged);
 }
 
 static void begin(const char *outlive)
@@ -30,6 +45,7 @@ static void begin(const char *outlive)
     leasehold_options_set_log(w->s->options, count, NULL);
     g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     lines = 0;
+    logged[0] = '\0';
 }
 
 static int end(void **state)
@@ -126,6 +142,101 @@ static void an_outage_is_not_reported(void **state)
     assert_int_equal(lines + seconds_left(), 0);
 }
 
+/* Acquires a released lock. */
+static void lead(void)
+{
+    begin("1h");
+    struct call *get = script_take(w, "GET", "/leases/g");
+    script_stream_open(w, script_take_watch(w, "watch="));
+    struct record held = { .kind = RECORD_HELD, .holder = "a" }, released;
+    record_released(&released, &held, 1, LEADER, SHORT_MS, 0);
+    json_t *object = json_loads(script_lease("a", 10, 15), 0, NULL);
+    assert_int_equal(dialect_lease.put(object, "g", &released, "a"), 0);
+    char *text = json_dumps(object, 0);
+    script_answer(w, get, 200, text);
+    free(text);
+    json_decref(object);
+
+    struct call *put = script_take(w, "PUT", "/leases/g");
+    script_answer(w, put, 200, script_stored(put, 11));
+    script_event(w, LEASEHOLD_EVENT_STARTED_LEADING);
+}
+
+/* Returns the renewal that names it. */
+static struct call *find_heir(void)
+{
+    char text[HEIR_MESSAGE_MAX];
+    struct heir_message m = {
+        .to = election_nonce(&g->election), .from = HEIR, .identity = "b", .is_able = true, .time = { 1, 1, 0 }, .echo = { 1, 1, 0 }
+    };
+    heirs_receive(w->s, "10.0.0.2:1", text, heir_write(&m, text));
+    script_advance(w, 3400);
+    return script_take(w, "PUT", "/leases/g");
+}
+
+/* The server answers nothing any more. */
+static void leave(void)
+{
+    leasehold_group_close(g);
+    script_turn(w);
+    leasehold_group_work_stopped(g, 1);
+    script_turn(w);
+    script_advance(w, 30000);
+}
+
+static void a_failed_release_names_the_short_lease_without_heirs(void **state)
+{
+    (void)state;
+    lead();
+    leave();
+    expect_logged("wait until its lease of 15s expires\n");
+}
+
+static void a_failed_release_names_the_long_lease(void **state)
+{
+    (void)state;
+    lead();
+    struct call *put = find_heir();
+    script_answer(w, put, 200, script_stored(put, 12));
+    leave();
+    expect_logged("wait until its lease of 61m32s expires, unless they are heirs");
+}
+
+static void a_failed_release_counts_an_unanswered_renewal(void **state)
+{
+    (void)state;
+    lead();
+    find_heir();
+    leave();
+    expect_logged("wait until its lease of 61m32s expires");
+}
+
+static void a_failed_withdrawal_names_the_long_lease(void **state)
+{
+    (void)state;
+    begin("1h");
+    show(1, election_nonce(&g->election), 1);
+    leave();
+    expect_logged("new candidates wait for 60m\n");
+}
+
+static void a_damaged_record_names_the_long_lease(void **state)
+{
+    (void)state;
+    struct election_event edit = { .kind = ELECTION_WATCHED,
+                                   .record = { .kind = RECORD_UNREADABLE },
+                                   .version = { .uid = "u", .resource_version = 2 } };
+    begin("0s");
+    show(1, HEIR, 0);
+    group_step(g, &edit);
+    expect_logged("replacing it 60m after");
+
+    edit.record = (struct record){ .kind = RECORD_HELD, .holder = "other" };
+    edit.version.resource_version++;
+    group_step(g, &edit);
+    expect_logged("no lease duration: waiting for 60m after");
+}
+
 /* It may come from a backup. */
 static void a_declaration_outwaits_heirs_that_the_record_does_not_name(void **state)
 {
@@ -146,6 +257,11 @@ int main(void)
         cmocka_unit_test_teardown(an_heir_reports_nothing, end),
         cmocka_unit_test_teardown(a_leader_that_renews_without_heirs_is_not_reported, end),
         cmocka_unit_test_teardown(an_outage_is_not_reported, end),
+        cmocka_unit_test_teardown(a_failed_release_names_the_short_lease_without_heirs, end),
+        cmocka_unit_test_teardown(a_failed_release_names_the_long_lease, end),
+        cmocka_unit_test_teardown(a_failed_release_counts_an_unanswered_renewal, end),
+        cmocka_unit_test_teardown(a_failed_withdrawal_names_the_long_lease, end),
+        cmocka_unit_test_teardown(a_damaged_record_names_the_long_lease, end),
         cmocka_unit_test(a_declaration_outwaits_heirs_that_the_record_does_not_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
