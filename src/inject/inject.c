@@ -11,6 +11,7 @@ bool inject_plan(const struct inject_request *request, const char *text, size_t 
                             .notes = json_array(),
                             .commands = json_array(),
                             .objects = json_array(),
+                            .services = json_array(),
                             .options = json_object(),
                             .command = json_array() };
     ret->documents = stream_read(text, size, ret->error);
@@ -30,6 +31,7 @@ char *inject_render(struct inject *j, const struct inject_needs *needs)
     inject_wrap_pod(j, needs);
     if (!inject_set_rollout(j) || !inject_advise_outlive(j, needs))
         return NULL;
+    inject_announce_rollout(j);
 
     char *text = stream_write(j->documents);
     if (!text)
@@ -39,7 +41,7 @@ char *inject_render(struct inject *j, const struct inject_needs *needs)
 
 void inject_free(struct inject *j)
 {
-    json_t *const owned[] = { j->run, j->notes, j->commands, j->documents, j->objects, j->options, j->command, j->group };
+    json_t *const owned[] = { j->run, j->notes, j->commands, j->documents, j->objects, j->services, j->options, j->command, j->group };
     for (size_t i = 0; i < sizeof owned / sizeof(json_t *); i++)
         json_decref(owned[i]);
 }

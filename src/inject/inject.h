@@ -40,6 +40,7 @@ struct inject {
     const struct inject_request *request;
     json_t *documents;
     json_t *objects;           /* the documents, and the items of Lists */
+    json_t *services;          /* those that reach only the leader */
     json_t *options, *command; /* as in the request, but complete */
     json_t *group;
     json_t *workload, *pod, *container; /* borrowed from the documents; `pod` is the spec of the template */

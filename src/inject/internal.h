@@ -43,16 +43,21 @@ bool inject_find_port(struct inject *j);
 /* Returns the port of an address that means all interfaces, like ":80". Otherwise 0. */
 int inject_port_of(const char *address);
 
+/* services.c */
+bool inject_route_services(struct inject *j);
+void inject_announce_rollout(struct inject *j);
+
 /* outlive.c */
 bool inject_outlives(const struct inject *j);
 bool inject_complete_outlive(struct inject *j);
 void inject_mount_key(struct inject *j);
+/* Lets the Role, its binding and the account survive an uninstall. `name` is that of the objects that we add. */
+void inject_keep_rights(struct inject *j, const char *name, const char *account);
 bool inject_advise_outlive(struct inject *j, const struct inject_needs *needs);
 
 bool inject_check_hazards(struct inject *j);                                  /* hazards.c */
 bool inject_set_rollout(struct inject *j);                                    /* rollout.c */
 bool inject_take_probes(struct inject *j);                                    /* probes.c */
-bool inject_route_services(struct inject *j);                                 /* services.c */
 bool inject_grant_rights(struct inject *j, const struct inject_needs *needs); /* rights.c */
 void inject_wrap_pod(struct inject *j, const struct inject_needs *needs);     /* pod.c */
 

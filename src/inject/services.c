@@ -6,6 +6,7 @@
 #include "inject/internal.h"
 
 #define LEADER_LABEL "leasehold.dev/leader=true"
+#define ROLLOUT_ANNOTATION "leasehold.dev/rollout"
 
 /* True if the Service selects the Pods of `workload`, apart from the label `key`. */
 static bool selects(json_t *service, json_t *workload, const char *key)
@@ -56,6 +57,7 @@ static bool route(struct inject *j, const char *key, const char *value)
         json_object_set_new(tree_get(service, "spec.selector"), key, json_string(value));
         if (!tree_get(j->options, "--label-pod"))
             tree_set(j->options, "--label-pod", json_string(LEADER_LABEL));
+        json_array_append(j->services, service);
         inject_note(j, "Service %s reaches only the leader, by the label %s", name, key);
     }
     return true;
@@ -76,4 +78,16 @@ bool inject_route_services(struct inject *j)
     if (may_serve && !tree_get(j->options, "--label-pod"))
         inject_note(j, "if %s has a Service that is not in the input, add it: otherwise it also sends traffic to standbys", j->name);
     return is_routed;
+}
+
+/* Tools write a Service before its workload. By this annotation, deploy/stay-wrapped-policy.yaml knows whether it will reject the workload,
+ * and then rejects the Service, too. It always admits a Recreate with one replica. */
+void inject_announce_rollout(struct inject *j)
+{
+    json_int_t replicas = tree_number(j->workload, "spec.replicas", 1);
+    bool recreates = tree_is(j->workload, "spec.strategy.type", "Recreate");
+    const char *strategy = recreates ? "Recreate" : "RollingUpdate";
+    bool is_admitted = recreates && replicas <= 1;
+    TREE_EACH (service, j->services)
+        tree_annotate(service, ROLLOUT_ANNOTATION, is_admitted ? NULL : json_sprintf("%s/%s/%lld", j->name, strategy, replicas));
 }

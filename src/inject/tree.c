@@ -134,3 +134,19 @@ void tree_remove(json_t *list, const char *name)
         if (tree_is(json_array_get(list, i), "name", name))
             json_array_remove(list, i);
 }
+
+const char *tree_annotation(json_t *object, const char *key)
+{
+    return tree_text(json_object_get(tree_get(object, "metadata.annotations"), key), "");
+}
+
+void tree_annotate(json_t *object, const char *key, json_t *value)
+{
+    json_t *annotations = tree_get(object, "metadata.annotations");
+    if (value && json_is_object(annotations))
+        json_object_set_new(annotations, key, value);
+    else if (value)
+        tree_set(object, "metadata.annotations", json_pack("{so}", key, value));
+    else if (json_object_del(annotations, key) == 0 && json_object_size(annotations) == 0)
+        json_object_del(tree_get(object, "metadata"), "annotations");
+}

@@ -40,4 +40,9 @@ void tree_set(json_t *node, const char *path, json_t *value);
 json_t *tree_put(json_t *node, const char *path, json_t *item);
 void tree_remove(json_t *list, const char *name);
 
+/* The keys of annotations have dots, so they are no paths. Returns "" if there is none. */
+const char *tree_annotation(json_t *object, const char *key);
+/* Takes over `value`. NULL removes the annotation. */
+void tree_annotate(json_t *object, const char *key, json_t *value);
+
 #endif

@@ -1,0 +1,198 @@
+# Optional, with `leasehold inject`: rejects updates that would start a worker without a lock beside another worker (docs/inject.md). It needs
+# Kubernetes 1.30 or newer, and an administrator of the cluster must apply it. It looks only at workloads that `inject` has wrapped, before or
+# after the update, and at their Services.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: leasehold-stay-wrapped
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - {apiGroups: [apps], apiVersions: [v1], resources: [deployments, statefulsets], operations: [UPDATE]}
+  matchConditions:
+  - name: wrapped
+    expression: >-
+      [oldObject, object].exists(o, o.spec.template.spec.containers.exists(c, c.?command[?0].orValue('') == '/.leasehold/bin/leasehold'))
+  # dyn() reads a field that only one kind has, or only newer servers.
+  - name: has-pods
+    expression: oldObject.spec.replicas + oldObject.?status.?replicas.orValue(0) + dyn(oldObject).?status.?terminatingReplicas.orValue(0) > 0
+  variables:
+  - name: wasWrapped
+    expression: oldObject.spec.template.spec.containers.exists(c, c.?command[?0].orValue('') == '/.leasehold/bin/leasehold')
+  - name: isWrapped
+    expression: object.spec.template.spec.containers.exists(c, c.?command[?0].orValue('') == '/.leasehold/bin/leasehold')
+  # After a rejected update, Helm 3 compares with that revision, and removes nothing. A chart without a command then only restores its probes.
+  - name: probesLeasehold
+    expression: >-
+      [oldObject, object].map(o, o.spec.template.spec.containers.exists(c, c.?ports.orValue([]).exists(p,
+      p.?name.orValue('') == 'leasehold' &&
+      dyn(c.?livenessProbe.?httpGet.?port.orValue('leasehold')) in [dyn('leasehold'), dyn(p.containerPort)] &&
+      dyn(c.?readinessProbe.?httpGet.?port.orValue('leasehold')) in [dyn('leasehold'), dyn(p.containerPort)])))
+  - name: losesProbes
+    expression: variables.wasWrapped && variables.probesLeasehold[0] && !variables.probesLeasehold[1]
+  # The old Pods end before a new one starts. More replicas would scale up the old ReplicaSet, even with Recreate.
+  - name: endsOldPodsFirst
+    expression: >-
+      request.kind.kind == 'Deployment'
+      ? dyn(object).spec.strategy.type == 'Recreate' && (object.spec.replicas <= 1 || object.spec.replicas <= oldObject.spec.replicas)
+      : oldObject.spec.replicas <= 1 && object.spec.replicas <= 1
+  - name: wasFirstStep
+    expression: "request.kind.kind == 'Deployment' ? dyn(oldObject).spec.strategy.type == 'Recreate' : oldObject.spec.replicas == 1"
+  - name: awaitsNewPod
+    expression: >-
+      oldObject.?status.?observedGeneration.hasValue() && oldObject.spec.replicas > 0 &&
+      (oldObject.status.observedGeneration < oldObject.metadata.generation || oldObject.status.?updatedReplicas.orValue(0) == 0)
+  validations:
+  - expression: variables.isWrapped && !variables.losesProbes
+    reason: Forbidden
+    message: >-
+      this update removes Leasehold or its probes, and several workers could run: pass the manifests through `leasehold inject` (with Helm,
+      as the post-renderer), or roll back to a revision that has it. To remove Leasehold, first delete the workload with --cascade=foreground
+  - expression: variables.wasWrapped || variables.endsOldPodsFirst
+    reason: Forbidden
+    message: >-
+      the running Pods hold no lock, so they would work beside the leader: first apply `leasehold inject` without --replicas and with one
+      replica, and wait for the rollout
+  - expression: "!(variables.wasWrapped && variables.wasFirstStep && variables.awaitsNewPod) || variables.endsOldPodsFirst"
+    reason: Forbidden
+    message: >-
+      the last rollout has not replaced the old Pod, which may hold no lock: wait for `kubectl rollout status`, and then add standbys
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: leasehold-stay-wrapped
+spec:
+  policyName: leasehold-stay-wrapped
+  validationActions: [Deny]
+---
+# Helm and kubectl write a Service before its workload, and do not undo this. So the Service of a rejected workload must be rejected, too.
+# The server evaluates this policy for each Deployment in the namespace, as `params`. An error is ignored: until the server has read the
+# Deployments, it would reject every Service.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: leasehold-stay-wrapped-deployment-services
+spec:
+  failurePolicy: Ignore
+  paramKind: {apiVersion: apps/v1, kind: Deployment}
+  matchConstraints:
+    resourceRules:
+    - {apiGroups: [""], apiVersions: [v1], resources: [services], operations: [UPDATE]}
+  matchConditions:
+  - name: changes-selector
+    expression: has(oldObject.spec.selector) && has(object.spec.selector) && object.spec.selector != oldObject.spec.selector
+  - name: has-pods
+    expression: >-
+      !has(params.metadata.deletionTimestamp) &&
+      params.spec.replicas + params.?status.?replicas.orValue(0) + dyn(params).?status.?terminatingReplicas.orValue(0) > 0
+  variables:
+  - name: labels
+    expression: params.spec.template.metadata.labels
+  - name: command
+    expression: >-
+      (params.spec.template.spec.containers.filter(c, c.?command[?0].orValue('') == '/.leasehold/bin/leasehold').map(c, c.command) + [[]])[0]
+  - name: was
+    expression: oldObject.spec.selector
+  - name: is
+    expression: object.spec.selector
+  - name: reachedLeader
+    expression: >-
+      variables.was.exists(k, '--label-pod=' + k + '=' + variables.was[k] in variables.command) &&
+      variables.was.all(k, '--label-pod=' + k + '=' + variables.was[k] in variables.command || variables.labels[?k].orValue('') == variables.was[k])
+  - name: reachedAll
+    expression: variables.was.all(k, k in variables.labels && variables.labels[k] == variables.was[k])
+  - name: reachesAll
+    expression: variables.is.all(k, k in variables.labels && variables.labels[k] == variables.is[k])
+  # WORKLOAD/STRATEGY/REPLICAS, from `leasehold inject`.
+  - name: rollout
+    expression: object.metadata.?annotations[?'leasehold.dev/rollout'].orValue('').split('/')
+  - name: wraps
+    expression: size(variables.command) == 0 && variables.rollout[0] == params.metadata.name && variables.reachedAll && !variables.reachesAll
+  - name: isFirstStep
+    expression: variables.rollout[1] == 'Recreate' && (int(variables.rollout[2]) <= 1 || int(variables.rollout[2]) <= params.spec.replicas)
+  validations:
+  - expression: "!(variables.reachedLeader && variables.reachesAll)"
+    reason: Forbidden
+    messageExpression: >-
+      'this Service would also reach the standbys of ' + params.metadata.name +
+      ': pass it through `leasehold inject` with the workload. To remove Leasehold, first delete the workload with --cascade=foreground'
+  - expression: "!variables.wraps || variables.isFirstStep"
+    reason: Forbidden
+    messageExpression: >-
+      'this Service would reach no Pod, since those of ' + params.metadata.name +
+      ' hold no lock: first apply `leasehold inject` without --replicas and with one replica, and wait for the rollout'
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: leasehold-stay-wrapped-deployment-services
+spec:
+  policyName: leasehold-stay-wrapped-deployment-services
+  paramRef: {selector: {}, parameterNotFoundAction: Allow}
+  validationActions: [Deny]
+---
+# The same for StatefulSets, since a policy has one paramKind. Only isFirstStep differs.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: leasehold-stay-wrapped-statefulset-services
+spec:
+  failurePolicy: Ignore
+  paramKind: {apiVersion: apps/v1, kind: StatefulSet}
+  matchConstraints:
+    resourceRules:
+    - {apiGroups: [""], apiVersions: [v1], resources: [services], operations: [UPDATE]}
+  matchConditions:
+  - name: changes-selector
+    expression: has(oldObject.spec.selector) && has(object.spec.selector) && object.spec.selector != oldObject.spec.selector
+  - name: has-pods
+    expression: >-
+      !has(params.metadata.deletionTimestamp) &&
+      params.spec.replicas + params.?status.?replicas.orValue(0) + dyn(params).?status.?terminatingReplicas.orValue(0) > 0
+  variables:
+  - name: labels
+    expression: params.spec.template.metadata.labels
+  - name: command
+    expression: >-
+      (params.spec.template.spec.containers.filter(c, c.?command[?0].orValue('') == '/.leasehold/bin/leasehold').map(c, c.command) + [[]])[0]
+  - name: was
+    expression: oldObject.spec.selector
+  - name: is
+    expression: object.spec.selector
+  - name: reachedLeader
+    expression: >-
+      variables.was.exists(k, '--label-pod=' + k + '=' + variables.was[k] in variables.command) &&
+      variables.was.all(k, '--label-pod=' + k + '=' + variables.was[k] in variables.command || variables.labels[?k].orValue('') == variables.was[k])
+  - name: reachedAll
+    expression: variables.was.all(k, k in variables.labels && variables.labels[k] == variables.was[k])
+  - name: reachesAll
+    expression: variables.is.all(k, k in variables.labels && variables.labels[k] == variables.is[k])
+  # WORKLOAD/STRATEGY/REPLICAS, from `leasehold inject`.
+  - name: rollout
+    expression: object.metadata.?annotations[?'leasehold.dev/rollout'].orValue('').split('/')
+  - name: wraps
+    expression: size(variables.command) == 0 && variables.rollout[0] == params.metadata.name && variables.reachedAll && !variables.reachesAll
+  - name: isFirstStep
+    expression: params.spec.replicas <= 1 && int(variables.rollout[2]) <= 1
+  validations:
+  - expression: "!(variables.reachedLeader && variables.reachesAll)"
+    reason: Forbidden
+    messageExpression: >-
+      'this Service would also reach the standbys of ' + params.metadata.name +
+      ': pass it through `leasehold inject` with the workload. To remove Leasehold, first delete the workload with --cascade=foreground'
+  - expression: "!variables.wraps || variables.isFirstStep"
+    reason: Forbidden
+    messageExpression: >-
+      'this Service would reach no Pod, since those of ' + params.metadata.name +
+      ' hold no lock: first apply `leasehold inject` without --replicas and with one replica, and wait for the rollout'
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: leasehold-stay-wrapped-statefulset-services
+spec:
+  policyName: leasehold-stay-wrapped-statefulset-services
+  paramRef: {selector: {}, parameterNotFoundAction: Allow}
+  validationActions: [Deny]
