@@ -7,17 +7,30 @@
 # Keep both out of your manifests. If a tool replaces the Lease while the leader is cut off from the API server, a second worker can start.
 # If your present manifests contain them, protect them BEFORE you apply this file, or your tool may delete them: see "Protect the Lease and
 # the key" in docs/outlive.md.
+#
+# The Pods need their account and its Role until they have ended. Otherwise the next installation waits for an hour. Helm, Argo CD and Flux
+# keep these objects because of their annotations, but kubectl does not. So before `kubectl delete -f`, run:
+#
+#   kubectl delete deployment reports --cascade=foreground -n default
 apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: reports
   namespace: default
+  annotations:
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: reports
   namespace: default
+  annotations:
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
 rules:
 # Without the permission to create Leases, so that no other elector creates the lock either.
 - apiGroups: ["coordination.k8s.io"]
@@ -30,6 +43,10 @@ kind: RoleBinding
 metadata:
   name: reports
   namespace: default
+  annotations:
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role

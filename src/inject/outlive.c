@@ -64,6 +64,58 @@ void inject_mount_key(struct inject *j)
     }
 }
 
+/* ---- the permissions ---- */
+
+/* Pods that lose their permissions before they end can neither release nor withdraw, and the next ones wait for the long lease. */
+static const struct {
+    const char *key, *value;
+    bool is_list;
+} keepers[] = {
+    { "helm.sh/resource-policy", "keep", false },
+    { "kustomize.toolkit.fluxcd.io/prune", "disabled", false },
+    { "argocd.argoproj.io/sync-options", "Prune=false,Delete=false", true },
+};
+
+static void keep(json_t *object)
+{
+    for (size_t i = 0; i < sizeof keepers / sizeof *keepers; i++) {
+        const char *others = keepers[i].is_list ? tree_annotation(object, keepers[i].key) : "";
+        if (!strstr(others, keepers[i].value))
+            tree_annotate(object, keepers[i].key, json_sprintf("%s%s%s", others, others[0] ? "," : "", keepers[i].value));
+    }
+}
+
+static void stop_keeping(json_t *object)
+{
+    for (size_t i = 0; i < sizeof keepers / sizeof *keepers; i++)
+        if (strcmp(tree_annotation(object, keepers[i].key), keepers[i].value) == 0)
+            tree_annotate(object, keepers[i].key, NULL);
+}
+
+void inject_keep_rights(struct inject *j, const char *name, const char *account_name)
+{
+    json_t *role = inject_find_nearby(j, "Role", name), *binding = inject_find_nearby(j, "RoleBinding", name);
+    json_t *account = inject_find_nearby(j, "ServiceAccount", account_name);
+    if (j->was_wrapped && json_is_false(tree_get(j->options, "--outlive"))) {
+        stop_keeping(role);
+        stop_keeping(binding);
+        stop_keeping(strcmp(account_name, name) == 0 ? account : NULL); /* another one may have had the annotations before */
+    }
+    if (!inject_outlives(j))
+        return;
+
+    keep(role);
+    keep(binding);
+    if (account)
+        keep(account);
+    else if (strcmp(account_name, "default") != 0)
+        inject_note(j, "the service account %s is not in the input: make sure that an uninstall does not delete it", account_name);
+    inject_note(j,
+                "Helm, Argo CD and Flux keep the Role %s, its binding and the account after an uninstall. With kubectl, first delete %s "
+                "with --cascade=foreground, or the next Pods wait for the long lease (docs/outlive.md)",
+                name, j->name);
+}
+
 /* ---- what the user creates ---- */
 
 /* True for all valid names. A shell reads these as they are. */

@@ -151,5 +151,6 @@ bool inject_grant_rights(struct inject *j, const struct inject_needs *needs)
     tree_set(binding, "roleRef", json_pack("{ss ss ss}", "apiGroup", RBAC, "kind", "Role", "name", name));
     /* A subject without a namespace is in that of the RoleBinding. */
     tree_put(binding, "subjects", json_pack("{ss ss}", "kind", "ServiceAccount", "name", account));
+    inject_keep_rights(j, name, account);
     return true;
 }
