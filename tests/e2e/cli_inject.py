@@ -1,6 +1,7 @@
 """`leasehold inject` as a command: its options, and what follows from those of `run`. tests/unit/inject has the manifests."""
 import os
 import pathlib
+import re
 import subprocess
 
 import pytest
@@ -127,6 +128,41 @@ def test_outlive_is_switched_on_and_off():
     assert sorted(on.splitlines()) == sorted(inject("--replicas=3", "--outlive=1h").splitlines())
     assert inject("--outlive=0s", text=on) == off
     assert "secretName" not in inject("--outlive-key-file=/own", text=on)
+
+
+KEPT = "helm.sh/resource-policy: keep kustomize.toolkit.fluxcd.io/prune: disabled argocd.argoproj.io/sync-options: Prune=false,Delete=false"
+
+
+def kept(text):
+    return [re.search(r"^kind: (\w+)", document, re.MULTILINE)[1] for document in text.split("---\n") if KEPT in flat(document)]
+
+
+def test_outlive_keeps_the_permissions():
+    done = call(IMAGE, "--outlive=1h")
+    assert kept(done.stdout) == kept((ROOT / "deploy/outlive.yaml").read_text()) == ["ServiceAccount", "Role", "RoleBinding"]
+    assert "first delete reports with --cascade=foreground" in done.stderr
+    assert kept(inject()) == []
+
+
+def test_outlive_keeps_the_account_of_the_application():
+    app = APP + "      serviceAccountName: own\n"
+    assert "own is not in the input" in call(IMAGE, "--outlive=1h", text=app).stderr
+
+    account = "---\nkind: ServiceAccount\nmetadata: {name: %s, annotations: {argocd.argoproj.io/sync-options: Replace=true}}\n"
+    on = inject("--outlive=1h", text=app + account % "own" + account % "other")
+    own, other = map(flat, on.split("---\n")[-2:])
+    assert "Replace=true,Prune=false,Delete=false helm.sh/resource-policy: keep" in own
+    assert "keep" not in other
+    assert inject(text=on) == on
+    assert inject("--outlive=0s", text=on).count("resource-policy") == 1
+
+
+def test_a_service_announces_a_rollout_that_the_policy_may_reject():
+    text = APP + "---\nkind: Service\nmetadata: {name: s}\nspec: {selector: {app: reports}}\n"
+    first = inject(text=text)
+    assert "leasehold.dev/rollout" not in first
+    assert "leasehold.dev/rollout: reports/RollingUpdate/3" in inject("--replicas=3", text=first)
+    assert "leasehold.dev/rollout: reports/Recreate/2" in inject(text=text.replace("replicas: 1", "replicas: 2"))
 
 
 def test_an_option_replaces_a_probe_that_run_rejects():

@@ -38,6 +38,7 @@ def files(build, peers):
         ("strange_hands", f"python3 tests/interop/strange_hands.py {work}"),
         ("stages", f"python3 tests/interop/stages.py {work}"),
         ("kubectl", f"python3 tests/interop/kubectl.py {ours}"),
+        ("stay_wrapped", f"env TEST_BUILD={build} tests/pytest tests/interop/stay_wrapped.py"),
         ("credentials", f"python3 tests/interop/credentials.py {work}"),
         ("rights", f"python3 tests/interop/rights.py {work}"),
         ("releases", f"python3 tests/interop/releases.py {work}"),

@@ -8,10 +8,13 @@ import collections
 import functools
 import json
 import os
+import re
+import subprocess
 import time
 from collections.abc import Callable, Iterator
 
-from application import NAME, Release
+from application import NAME, Release, inject_arguments
+from interop.realserver import REPOSITORY
 from node import Node
 from place import PATIENCE_S, SOON_S, Place, ensure, now
 from story import Played
@@ -55,6 +58,20 @@ def convert(release: Release) -> None:
     release.roll_out("1")
     ensure(len(release.startups(since)) == 1, release.workers())
     note(release, "converting it, and adding standbys", summary(release, since))
+
+
+def mistakes(release: Release) -> None:
+    """deploy/stay-wrapped-policy.yaml rejects them, and the Service keeps its leader."""
+    leader, since = release.serving(), now()
+    attempts: list[Callable[[], object]] = [lambda: release.place.kubectl("rollout", "undo", f"deployment/{NAME}", "--to-revision=1"),
+                                            lambda: release.helm("rollback", NAME, "1"), lambda: release.upgrade("1")]
+    for attempt in attempts:
+        try:
+            attempt()
+            raise AssertionError("the server admits an update without Leasehold")
+        except RuntimeError as error:
+            ensure("removes Leasehold" in str(error), error)
+    ensure(release.settled(release.replicas) == leader and not release.startups(since), release.workers())
 
 
 def good_version(release: Release, version: str, event: str) -> None:
@@ -122,6 +139,7 @@ def life(release: Release) -> None:
     release.settled(1)
     if release.wrapped:
         convert(release)
+        mistakes(release)
     broken_version(release, "crashing")
     good_version(release, "2", "the fix")
     if release.wrapped:
@@ -170,7 +188,25 @@ def hang(release: Release) -> Iterator[None]:
     note(release, f"the API server hangs for {HANG_S} s", f"no stop; the last took {noted_stop_ms(release)} ms" if release.wrapped else "no stop")
 
 
-STORIES: dict[Story, tuple[str, ...]] = {life: ("helm3", "helm4", "plain"), probes: ("helm3", "plain"), kills: ("helm4", "plain"), hang: ("helm4", "plain")}
+def reinstall(release: Release) -> None:
+    """With --outlive, the Pods of an uninstalled release must still release the lock."""
+    place, options = release.place, ("--replicas=3", "--outlive=1h", "--healthy-after=1s", "--lease-duration=6s", "--renew-deadline=4s", "--retry-period=1s")
+    notes = subprocess.run([place.node.leasehold, "inject", *inject_arguments(*options)], input=release.helm("template", NAME, f"./{NAME}"),
+                           capture_output=True, text=True, check=True).stderr
+    place.shell(*re.findall(r"^  (.*)", notes, re.MULTILINE))
+    release.upgrade("1", *release.post_renderer(*options))
+    wait_for(lambda: int(place.field(f"lease/{NAME}", "{.spec.leaseDurationSeconds}") or 0) > 3600, "the long lease", PATIENCE_S, 1)
+
+    release.helm("uninstall", NAME)
+    place.kubectl("get", f"role/{NAME}-leasehold", f"rolebinding/{NAME}-leasehold", f"serviceaccount/{NAME}")
+    wait_for(lambda: not place.pods(), "the Pods to end", PATIENCE_S, 0.5)
+    since = now()
+    release.upgrade("1", *release.post_renderer(*options))
+    note(release, "uninstall and install with --outlive", f"a new worker after {release.await_startup(since).first - since:.1f} s")
+
+
+STORIES: dict[Story, tuple[str, ...]] = {life: ("helm3", "helm4", "plain"), probes: ("helm3", "plain"), kills: ("helm4", "plain"), hang: ("helm4", "plain"),
+                                         reinstall: ("helm3",)}
 
 
 # ---- the run --------------------------------------------------------------------------------------------------------
@@ -185,6 +221,8 @@ def play(story: Story, side: str, place: Place) -> Iterator[None]:
 
 
 def stories(node: Node) -> list[Played]:
+    """The policy holds for all stories of the node, and must disturb none."""
+    node.kubectl("apply", "-f", REPOSITORY / "deploy/stay-wrapped-policy.yaml")
     return [Played(node, f"chart_{story.__name__}_{side}", functools.partial(play, story, side)) for story, sides in STORIES.items() for side in sides]
 
 

@@ -1,0 +1,288 @@
+"""deploy/stay-wrapped-policy.yaml on the real server, with kubectl and Helm, and what Helm keeps with --outlive. No controller runs here.
+
+    tests/pytest tests/interop/stay_wrapped.py
+"""
+import itertools
+import json
+import os
+import re
+import subprocess
+
+import pytest
+from interop.inject import LEADER_LABEL, Application, manifest
+from interop.realserver import REPOSITORY, ApiError, RealServer
+from support import BUILD
+from support.process import wait_for
+
+POLICY = REPOSITORY / "deploy/stay-wrapped-policy.yaml"
+KINDS = "Deployment", "StatefulSet"
+UNWRAPS, STANDBYS, SKIPS, NO_POD = "removes Leasehold", "reach the standbys", "work beside the leader", "reach no Pod"
+NUMBERS = itertools.count()
+
+
+class App(Application):
+    """applications/web.yaml as a workload of this kind."""
+
+    def __init__(self, server, kind):
+        super().__init__(server, f"app-{next(NUMBERS)}", f"{kind}/web", "--validate=false", "--openapi-patch=false")  # the schema takes long to read
+        self.original = manifest("web").replace("Deployment", kind)
+        self.path = f"/apis/apps/v1/namespaces/{self.namespace}/{kind.lower()}s/web"
+        self.service = f"/api/v1/namespaces/{self.namespace}/services/web"
+
+    def request(self, method, path, body=None):
+        return self.server.request(method, path, body, timeout_s=60)
+
+    def scaled(self, replicas):
+        return self.original.replace("spec:\n  selector:\n    matchLabels", f"spec:\n  replicas: {replicas}\n  selector:\n    matchLabels")
+
+    def report(self, **status):
+        """As a controller would."""
+        self.request("PATCH", f"{self.path}/status", {"status": {"observedGeneration": self.request("GET", self.path)["metadata"]["generation"], **status}})
+
+    def selector(self):
+        return self.request("GET", self.service)["spec"]["selector"]
+
+    def state(self):
+        roles = self.request("GET", f"/apis/rbac.authorization.k8s.io/v1/namespaces/{self.namespace}/roles")["items"]
+        spec = self.request("GET", self.path)["spec"]
+        return self.selector(), spec, LEADER_LABEL not in self.selector() or bool(roles)
+
+    def rejects(self, change, *parts):
+        """`change` fails with these messages, and leaves the Service, the workload and its Role as they were."""
+        before = self.state()
+        with pytest.raises(RuntimeError) as error:
+            change()
+        assert all(part in str(error.value) for part in parts), error.value
+        assert self.state() == before
+
+    def install(self, *options):
+        self.apply(self.inject(self.original, "--replicas=3", *options))
+
+    def convert(self):
+        self.apply(self.inject(self.original))
+        self.install()
+
+    def is_protected(self):
+        for path, spec in (self.service, {"selector": {LEADER_LABEL: None}}), (self.path, {"template": {"spec": {"containers": [{"name": "a", "image": "a"}]}}}):
+            try:
+                self.request("PATCH", f"{path}?dryRun=All", {"spec": spec})
+                return False
+            except ApiError as error:
+                if error.status != 403:
+                    return False
+        return True
+
+
+@pytest.fixture(scope="module")
+def server():
+    with RealServer() as real:
+        real.kubectl("apply", "-f", POLICY)
+        for kind in KINDS:
+            app = App(real, kind)
+            app.apply(app.inject(app.original))
+            wait_for(app.is_protected, "the policy to take effect", 60)
+        yield real
+
+
+@pytest.fixture(params=KINDS)
+def app(server, request):
+    return App(server, request.param)
+
+
+def test_the_policies_for_services_agree():
+    documents = [re.sub(r"(?m)^ *#.*\n|isFirstStep\n.*", "", text) for text in POLICY.read_text().split("---\n")]
+    assert [text.replace("Deployment", "StatefulSet").replace("deployment", "statefulset") for text in documents[2:4]] == documents[4:]
+
+
+# ---- kubectl --------------------------------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("options", [(), ("--label-pod=role=leader",)])
+def test_the_original_is_rejected(app, options):
+    app.install(*options)
+    app.rejects(lambda: app.apply(app.original), UNWRAPS, STANDBYS)
+
+
+def test_the_probes_of_the_original_are_rejected(app):
+    """Helm 3 sends only these in a second mistake in a row, if the chart has no command."""
+    def probe(port):
+        container = {"name": "web", "readinessProbe": {"httpGet": {"port": port}}}
+        app.kubectl("patch", app.workload, "-p", json.dumps({"spec": {"template": {"spec": {"containers": [container]}}}}))
+
+    app.install()
+    app.rejects(lambda: probe("http"), UNWRAPS)
+    app.rejects(lambda: probe(8080), UNWRAPS)
+    probe(14040)
+
+
+def test_an_undo_of_the_conversion_is_rejected(app):
+    template = app.apply(app.original)["template"]
+    metadata = app.request("GET", app.path)["metadata"]
+    owner = {"apiVersion": "apps/v1", "kind": app.workload.split("/")[0], "name": "web", "uid": metadata["uid"], "controller": True}
+    first = {"metadata": {"name": "first", "labels": {"app": "web"}, "annotations": {"deployment.kubernetes.io/revision": "1"}, "ownerReferences": [owner]}}
+    if owner["kind"] == "Deployment":
+        resource, first["spec"] = "replicasets", {"replicas": 0, "selector": {"matchLabels": {"app": "web"}}, "template": template}
+    else:
+        resource, first = "controllerrevisions", {**first, "revision": 1, "data": {"spec": {"template": {**template, "$patch": "replace"}}}}
+    app.request("POST", f"/apis/apps/v1/namespaces/{app.namespace}/{resource}", first)
+    app.convert()
+    app.rejects(lambda: app.kubectl("rollout", "undo", app.workload, "--to-revision=1"), UNWRAPS)
+
+
+def test_a_skipped_first_step_is_rejected(app):
+    app.apply(app.original)
+    app.rejects(app.install, SKIPS, NO_POD)
+    app.convert()
+
+
+def test_the_first_step_of_a_deployment_recreates_and_adds_no_replicas(server):
+    app = App(server, "Deployment")
+    app.apply(app.scaled(2))
+    app.rejects(lambda: app.apply(app.inject(app.original, "--replicas=1")), SKIPS, NO_POD)
+    app.rejects(lambda: app.apply(app.inject(app.scaled(3))), SKIPS, NO_POD)
+    app.apply(app.inject(app.scaled(2)))
+
+
+def test_the_first_step_of_a_stateful_set_begins_with_one_replica(server):
+    app = App(server, "StatefulSet")
+    app.apply(app.scaled(2))
+    app.rejects(lambda: app.apply(app.inject(app.scaled(1))), SKIPS, NO_POD)
+
+
+def test_the_second_step_waits_for_the_first(app):
+    second = app.inject(app.original, "--replicas=3")
+    app.apply(app.original)
+    app.report(replicas=1, updatedReplicas=1)
+    app.apply(app.inject(app.original))
+    app.rejects(lambda: app.apply(second), "wait for `kubectl rollout status`")
+    app.report(replicas=1, updatedReplicas=0)
+    app.rejects(lambda: app.apply(second), "wait for `kubectl rollout status`")
+    app.report(replicas=1, updatedReplicas=1)
+    app.apply(second)
+
+
+def test_ordinary_changes_pass(app):
+    app.install()
+    app.report(replicas=3, updatedReplicas=0)
+    app.apply(app.inject(app.original.replace("web:1.0", "web:2.0"), "--replicas=5", "--label-pod=role=leader"))
+    assert app.selector() == {"app": "web", "role": "leader"}
+    app.kubectl("scale", app.workload, "--replicas=2")
+    app.kubectl("rollout", "restart", app.workload)
+    app.request("PATCH", app.service, {"spec": {"selector": {"app": "another", "role": None}}})
+    app.kubectl("delete", "-f", "-", stdin=app.inject(app.original))
+
+
+def test_services_without_the_annotation_pass_and_keep_their_label(app):
+    """Older versions of inject do not write it."""
+    app.apply(app.original)
+    for options in (), ("--replicas=3",):
+        app.apply(re.sub(r"  annotations:\n    leasehold.dev/rollout: .*\n", "", app.inject(app.original, *options)))
+    assert "leasehold.dev/rollout" not in app.request("GET", app.service)["metadata"]["annotations"]
+    app.rejects(lambda: app.apply(app.original), UNWRAPS, STANDBYS)
+
+
+def test_leasehold_is_removed_as_the_manual_says(app):
+    app.install()
+    app.kubectl("delete", app.workload, "--cascade=foreground", "--wait=false")
+    app.request("PATCH", app.path, {"metadata": {"finalizers": None}})  # as the garbage collector
+    app.unwrap(app.original)
+    assert app.selector() == {"app": "web"}
+
+
+def test_a_workload_without_pods_may_change(app):
+    app.apply(app.scaled(0))
+    app.install()
+    app.kubectl("scale", app.workload, "--replicas=0")
+    app.report(replicas=1)
+    app.rejects(lambda: app.apply(app.scaled(1)), UNWRAPS, STANDBYS)
+    app.report(replicas=0)
+    app.apply(app.scaled(1))
+
+
+def test_neighbours_are_not_affected(app):
+    """One has no command, and labels its leader as a manifest by hand does."""
+    app.install()
+    other = app.scaled(3).replace("web", "other").replace("        command: [other]\n", "")
+    for text in other, other.replace("selector: {app: other}", f"selector: {{app: other, {LEADER_LABEL}: 'true'}}"), other.replace("1.0", "2.0"):
+        app.apply(text)
+
+
+# ---- Helm -----------------------------------------------------------------------------------------------------------
+
+
+@pytest.fixture(scope="module")
+def tools():
+    return subprocess.run([REPOSITORY / "tests/node/build-node.sh"], check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
+
+
+class Chart:
+    def __init__(self, app, program, home):
+        self.app, self.program, self.home, self.is_4 = app, program, home, program.endswith("4")
+        (home / "web/templates").mkdir(parents=True)
+        (home / "web/Chart.yaml").write_text(json.dumps({"apiVersion": "v2", "name": "web", "version": "1.0.0"}))
+        self.write(app.original)
+        if self.is_4:
+            self.helm("plugin", "install", REPOSITORY / "deploy/helm-plugin")
+
+    def write(self, text):
+        (self.home / "web/templates/all.yaml").write_text(text)
+
+    def helm(self, *words):
+        done = subprocess.run([self.program, f"--kubeconfig={self.app.server.kubeconfig()}", f"--namespace={self.app.namespace}", *words], cwd=self.home,
+                              env={"HOME": str(self.home), "PATH": f"{BUILD.resolve()}:{os.environ['PATH']}"}, capture_output=True, text=True, check=False)
+        if done.returncode:
+            raise RuntimeError(f"helm {words}: {done.stderr}")
+
+    def upgrade(self, *flags):
+        self.helm("upgrade", "--install", "web", "./web", *flags)
+
+    def inject(self, *options):
+        words = [*([] if self.is_4 else ["inject"]), "--image=leasehold:test", *options]
+        is_first_step = self.is_4 and "--replicas=3" not in options
+        self.upgrade("--post-renderer=leasehold", *(f"--post-renderer-args={word}" for word in words), *["--server-side=false"] * is_first_step)
+
+
+@pytest.fixture(params=[("helm3", "Deployment"), ("helm4", "Deployment"), ("helm3", "StatefulSet")], ids="-".join)
+def chart(server, tools, tmp_path, request):
+    return Chart(App(server, request.param[1]), f"{tools}/bin/{request.param[0]}", tmp_path)
+
+
+def test_a_release_stays_usable(chart):
+    app = chart.app
+    chart.upgrade()
+    app.rejects(lambda: chart.inject("--replicas=3"), SKIPS, NO_POD)
+    chart.inject()
+    chart.inject("--replicas=3")
+    wrapped = app.state()
+
+    for mistake in chart.upgrade, lambda: chart.helm("rollback", "web", "1"):
+        app.rejects(mistake, UNWRAPS, STANDBYS)
+        chart.inject("--replicas=3")
+        assert app.state() == wrapped
+
+    app.kubectl("delete", app.workload)
+    chart.upgrade()
+    assert "leasehold" not in app.kubectl("get", f"{app.workload}", "service/web", "-o", "yaml") + app.kubectl("get", "roles,rolebindings,serviceaccounts")
+    chart.helm("uninstall", "web")
+
+
+@pytest.mark.parametrize(("helm", "account"), [("helm3", "web-leasehold"), ("helm4", "own")])
+def test_outlive_keeps_the_permissions_for_a_new_installation(server, tools, tmp_path, helm, account):
+    app = App(server, "Deployment")
+    chart = Chart(app, f"{tools}/bin/{helm}", tmp_path)
+    if account == "own":
+        chart.write(app.original + "      serviceAccountName: own\n---\napiVersion: v1\nkind: ServiceAccount\nmetadata: {name: own}\n")
+
+    def ids():
+        return app.kubectl("get", "role/web-leasehold", "rolebinding/web-leasehold", f"serviceaccount/{account}", "-o", "jsonpath={..uid}")
+
+    chart.inject("--replicas=3", "--outlive=1h")
+    first = ids()
+    chart.helm("uninstall", "web")
+    assert app.kubectl("get", "deployments,services", "-o", "name") == ""
+    chart.inject("--replicas=3", "--outlive=1h")
+    assert ids() == first
+
+    chart.inject("--replicas=3")
+    chart.helm("uninstall", "web")
+    assert app.kubectl("get", "roles,rolebindings,serviceaccounts", "-o", "name") == ""
