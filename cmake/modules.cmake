@@ -1,6 +1,6 @@
 # leasehold_module(NAME SOURCES... [DEPENDS targets...]) declares a module: one static library `module_NAME`.
-# leasehold_unit_test(MODULE NAME [LONG] [DEPENDS targets...]) declares tests/unit/MODULE/test_NAME.c, linked with its module and cmocka. LONG: it
-# is for `make test-all`.
+# leasehold_unit_test(MODULE NAME [LONG|TIMED] [DEPENDS targets...]) declares tests/unit/MODULE/test_NAME.c, linked with its module and cmocka. LONG: it
+# is for `make test-all`. TIMED: so is this one, which depends on a time limit and gets the label `timed`.
 
 set(LEASEHOLD_WARNINGS -Wall -Wextra -Wshadow -Wconversion -Wvla -Wstrict-prototypes -Wmissing-prototypes -Wformat=2 -Wundef)
 if(LEASEHOLD_WERROR)
@@ -33,15 +33,18 @@ endfunction()
 
 # The time limit is only for tests that hang: a busy machine can be ten times slower.
 function(leasehold_unit_test module name)
-  cmake_parse_arguments(TEST "LONG" "" "DEPENDS" ${ARGN})
+  cmake_parse_arguments(TEST "LONG;TIMED" "" "DEPENDS" ${ARGN})
   add_executable(test_${module}_${name} ${PROJECT_SOURCE_DIR}/tests/unit/${module}/test_${name}.c)
   target_link_libraries(test_${module}_${name} PRIVATE module_${module} ${TEST_DEPENDS} PkgConfig::CMOCKA)
-  if(TEST_LONG AND NOT LEASEHOLD_ALL_TESTS)
+  if((TEST_LONG OR TEST_TIMED) AND NOT LEASEHOLD_ALL_TESTS)
     set_target_properties(test_${module}_${name} PROPERTIES EXCLUDE_FROM_ALL ON)
     return()
   endif()
   add_test(NAME unit/${module}/${name} COMMAND test_${module}_${name})
   set_tests_properties(unit/${module}/${name} PROPERTIES TIMEOUT 600 LABELS unit)
+  if(TEST_TIMED)
+    set_property(TEST unit/${module}/${name} APPEND PROPERTY LABELS timed)
+  endif()
 endfunction()
 
 # The path of MODULE/FILE.c, which is in src/ or in proof/.

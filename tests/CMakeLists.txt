@@ -14,20 +14,32 @@ if(LEASEHOLD_SANITIZE OR LEASEHOLD_COVERAGE)
   set(LEASEHOLD_MUTANTS OFF)
 endif()
 
-# background_tests(LABEL TEST...): .ci/run gives these tests the lowest priority, so they may get no processor for minutes.
-#   computes  the test never depends on real time
-#   compiles  the test mostly compiles; it runs while the machine is less busy
-function(background_tests label)
+# label_tests(LABEL TEST...): the gate leaves these tests to the suite of that name. It runs each test that has no such label.
+#   timed     the test needs a lease to expire, or depends on another time limit
+#   search    the test tries many cases, and takes long
+#   packages  the test builds or installs Leasehold as a user does, or needs the compiler of another language
+function(label_tests label)
   set_property(TEST ${ARGN} APPEND PROPERTY LABELS ${label})
+endfunction()
+
+# background_tests(LABEL TEST...): `.ci/run full` gives these tests the lowest priority, so they may get no processor for minutes.
+#   computes  the test never depends on real time; it belongs to the suite `search`
+#   compiles  the test mostly compiles; it belongs to the suite `packages`
+function(background_tests label)
+  label_tests(${label} ${ARGN})
   set_property(TEST ${ARGN} PROPERTY TIMEOUT 3000)
 endfunction()
 
 # No two source files need each other, and modules include only those below.
 find_package(Python3 3.9 COMPONENTS Interpreter REQUIRED)
 add_test(NAME layering COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/layering.py ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
-set_tests_properties(layering PROPERTIES TIMEOUT 120 LABELS check)
+set_tests_properties(layering PROPERTIES TIMEOUT 600 LABELS check)
 
-# Commands for Python files that use tests/support. Most end-to-end tests wait more than they work, so several of a file run side by side.
+# Only `.ci/run full` builds the mutants. A mutation that no longer fits its source is noticed here.
+add_test(NAME mutations_apply COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/sim/mutate.py --check ${PROJECT_SOURCE_DIR})
+set_tests_properties(mutations_apply PROPERTIES TIMEOUT 600 LABELS check)
+
+# Commands for Python files that use tests/support. Timed tests wait more than they work, so several of a file run side by side.
 set(python env TEST_BUILD=${PROJECT_BINARY_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/python)
 set(pytest env TEST_BUILD=${PROJECT_BINARY_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/pytest)
 set(side_by_side -n4)
@@ -55,13 +67,13 @@ if(NOT LEASEHOLD_ALL_TESTS)
 endif()
 
 add_test(NAME support COMMAND ${pytest} ${CMAKE_CURRENT_SOURCE_DIR}/support)
-set_tests_properties(support PROPERTIES TIMEOUT 120 LABELS check)
+set_tests_properties(support PROPERTIES TIMEOUT 600 LABELS check)
 
 # What members cost; it also proves that no change is lost at 5,000 Pods.
 add_executable(bench_members ${PROJECT_SOURCE_DIR}/bench/members.c)
 target_link_libraries(bench_members PRIVATE module_wire module_membership)
 add_test(NAME bench/members COMMAND bench_members)
-set_tests_properties(bench/members PROPERTIES TIMEOUT 300 LABELS bench)
+set_tests_properties(bench/members PROPERTIES TIMEOUT 300 LABELS "bench;search")
 
 # Many groups or candidates in one process, for bench/groups.py and bench/herd.py.
 add_executable(bench_many_groups ${PROJECT_SOURCE_DIR}/bench/many_groups.c)

@@ -6,8 +6,10 @@ if(NOT LEASEHOLD_SANITIZE AND NOT LEASEHOLD_COVERAGE)
   add_test(NAME docs/programs COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/programs.py)
   add_test(NAME docs/links COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/links.py)
   set_tests_properties(docs docs/runner docs/programs docs/links PROPERTIES TIMEOUT 600 LABELS docs)
+  label_tests(packages docs) # it compiles C, C++ and Go
+  label_tests(timed docs/runner)
   # It runs after the tests whose builds it uses.
   add_test(NAME docs/handover COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/handover.py)
-  set_tests_properties(docs/handover PROPERTIES TIMEOUT 1200 LABELS docs SKIP_RETURN_CODE 77 PROCESSORS 2 DEPENDS "example/go;example/rust"
+  set_tests_properties(docs/handover PROPERTIES TIMEOUT 1200 LABELS "docs;timed;packages" SKIP_RETURN_CODE 77 PROCESSORS 2 DEPENDS "example/go/timed;example/rust/timed"
     ENVIRONMENT "CC=${CMAKE_C_COMPILER};CXX=${CMAKE_CXX_COMPILER}")
 endif()

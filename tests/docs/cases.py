@@ -40,6 +40,8 @@ exec flock -s 8
 class Play(World):
     """One program in one case. The process `first` leads, and `second` stands by."""
 
+    is_timed = True
+
     def __init__(self, program: Program, command: list[object], name: str) -> None:
         super().__init__()
         self.program, self.command, self.name, self.case = program, command, name, CASES[name]

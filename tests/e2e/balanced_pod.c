@@ -40,17 +40,12 @@ static void tell(const leasehold_event *e)
 
 static leasehold_service *open_service(const char *identity, const char *selector)
 {
-    static const char *const settings[][2] = { { "balance", "even" },
-                                               { "lease-duration", "4s" },
-                                               { "renew-deadline", "2500ms" },
-                                               { "renew-interval", "500ms" },
-                                               { "retry-period", "500ms" } };
     leasehold_options *o = leasehold_options_new();
     leasehold_service *s = NULL;
     int error = leasehold_options_set(o, "identity", identity);
     error = error < 0 ? error : leasehold_options_set(o, "selector", selector);
-    for (size_t i = 0; error == 0 && i < sizeof settings / sizeof *settings; i++)
-        error = leasehold_options_set(o, settings[i][0], settings[i][1]);
+    error = error < 0 ? error : leasehold_options_set(o, "balance", "even");
+    error = error < 0 ? error : leasehold_options_load_environment(o);
     error = error < 0 ? error : leasehold_service_open(&s, o);
     if (error < 0) {
         fprintf(stderr, "%s\n", leasehold_options_error(o));

@@ -12,9 +12,11 @@ import subprocess
 import sys
 import unittest
 
+import pytest
 from cargo import CRATES, NO_CARGO, find_cargo
 from e2e.cli_world import BUILD, World
-from support.process import wait_for
+from support.candidate import Candidate
+from support.process import wait_for, whole_lines
 
 EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "examples"
 COPIED = pathlib.Path(__file__).resolve().parent / "copied"  # a wrapper that programs have copied before there was a package
@@ -23,17 +25,15 @@ LIBRARY = BUILD / "src" / "library"
 GO_AT_LEAST = (1, 21)
 
 
-class Candidate:
+class Example(Candidate):
     """A process of an example, and what it has printed."""
 
     def __init__(self, world, name, command):
-        self.path = world.folder / f"{name}.out"
-        self.errors = world.folder / f"{name}.err"
-        with open(self.path, "w") as out, open(self.errors, "w") as errors:
-            self.process = world.spawn(*command, "reports", stdout=out, stderr=errors, env={**world.environment, "POD_NAME": name})
+        super().__init__(name, world.folder, [*command, "reports"], env={**world.environment, "POD_NAME": name})
+        world.addCleanup(self.close)
 
     def lines(self, word):
-        return [line for line in self.path.read_text().split("\n")[:-1] if line.startswith(word)]
+        return [line for line in whole_lines(self.out_path) if line.startswith(word)]
 
     def works(self):
         """(wall clock, token) of each piece of work."""
@@ -47,15 +47,14 @@ class Candidate:
 class Bindings:
     def setUp(self):
         super().setUp()
-        self.environment.update(LD_LIBRARY_PATH=str(LIBRARY), LEASEHOLD_LEASE_DURATION="4s", LEASEHOLD_RENEW_DEADLINE="2s",
-                                LEASEHOLD_RETRY_PERIOD="500ms", PYTHONDONTWRITEBYTECODE="1")
+        self.environment.update(self.times_as_variables(), LD_LIBRARY_PATH=str(LIBRARY), PYTHONDONTWRITEBYTECODE="1")
 
     def candidates(self, *names):
-        return [Candidate(self, name, self.command()) for name in names]
+        return [Example(self, name, self.command()) for name in names]
 
     def leader_of(self, candidates):
         # What a candidate prints first also says that it can be stopped: a TERM that comes earlier ends it like any program.
-        wait_for(lambda: all(" stands\n" in c.path.read_text() for c in candidates), "all to take part")
+        wait_for(lambda: all(" stands\n" in c.out_path.read_text() for c in candidates), "all to take part")
         leader = wait_for(lambda: next((c for c in candidates if len(c.works()) > 3), None), "one that works")
         return leader, *(c for c in candidates if c is not leader)
 
@@ -66,6 +65,7 @@ class Bindings:
         self.assertGreater(first, last)
         self.assertGreater(new, old)
 
+    @pytest.mark.timed
     def test_killed(self):
         self.start_dev()
         a, b = self.leader_of(self.candidates("a", "b"))
@@ -88,7 +88,7 @@ class Bindings:
         self.assertEqual(0, b.end())
         # Released, not left to be waited out, by the last one too; on standby nothing needs to be released.
         self.assertFalse(self.lease("reports")["spec"].get("holderIdentity"))
-        self.assertEqual("", a.errors.read_text() + b.errors.read_text())
+        self.assertEqual("", a.log_path.read_text() + b.log_path.read_text())
 
     def test_standby_stopped(self):
         self.start_dev()
@@ -99,6 +99,7 @@ class Bindings:
         before = len(a.works())
         wait_for(lambda: len(a.works()) > before, "the leader to work on")
 
+    @pytest.mark.timed
     def test_cut_off(self):
         self.start_dev()
         a, b = self.leader_of(self.candidates("a", "b"))
@@ -113,6 +114,7 @@ class Bindings:
         tokens = [token for _, token, _ in works]
         self.assertEqual(sorted(tokens), tokens, "pieces of work of an earlier term after those of a later one")
 
+    @pytest.mark.timed
     def test_frozen(self):
         """After a freeze that was longer than the lease, no piece of work begins."""
         self.start_dev()
@@ -128,14 +130,14 @@ class Bindings:
         self.environment["LEASEHOLD_LEASE_DURATION"] = "soon"
         (a,) = self.candidates("a")
         self.assertEqual(1, a.process.wait(60))
-        self.assertRegex(a.errors.read_text(), r"^(leasehold_)?example: .*soon.*\n$")
+        self.assertRegex(a.log_path.read_text(), r"^(leasehold_)?example: .*soon.*\n$")
 
     def test_settings_that_contradict(self):
         self.start_dev()
-        self.environment["LEASEHOLD_RENEW_DEADLINE"] = "20s"
+        self.environment.update(LEASEHOLD_LEASE_DURATION="4s", LEASEHOLD_RENEW_DEADLINE="20s")
         (a,) = self.candidates("a")
         self.assertEqual(1, a.process.wait(60))
-        self.assertRegex(a.errors.read_text(), r"^(leasehold_)?example: .*20s.*\n$")
+        self.assertRegex(a.log_path.read_text(), r"^(leasehold_)?example: .*20s.*\n$")
 
 
 class Python(Bindings, World):

@@ -4,21 +4,14 @@ if(LEASEHOLD_ALL_TESTS)
   list(APPEND parts commands once_every outlive long_wait terminal streams badinput strange camel http balance notice resign release pause check vitals cleanup slots priority revisions promises warm proxy status_file files completion doctor exec duplicates restored options inject application)
 endif()
 foreach(part IN LISTS parts)
-  set(workers ${side_by_side})
-  if(part STREQUAL manual) # what is set up for the class takes longer than the tests
-    set(workers -n0)
-  endif()
-  add_test(NAME e2e/cli/${part}
-    COMMAND ${pytest} ${CMAKE_CURRENT_SOURCE_DIR}/cli_${part}.py ${workers})
-  set_tests_properties(e2e/cli/${part} PROPERTIES TIMEOUT 600 LABELS e2e)
+  e2e_test(e2e/cli/${part} cli_${part}.py)
 endforeach()
 
 if(NOT LEASEHOLD_ALL_TESTS)
   return()
 endif()
-add_test(NAME e2e/copies COMMAND ${pytest} ${CMAKE_CURRENT_SOURCE_DIR}/copies.py)
-set_tests_properties(e2e/copies PROPERTIES TIMEOUT 600 LABELS e2e)
-set_tests_properties(e2e/cli/strange PROPERTIES COST 300 TIMEOUT 1500) # by far the longest with a sanitizer: it starts first
+e2e_test(e2e/copies copies.py)
+set_tests_properties(e2e/cli/strange/timed PROPERTIES COST 300 TIMEOUT 1500) # by far the longest with a sanitizer: it starts first
 
 # Many services in one process, see test_many_writers in cli_camel.py.
 add_executable(many_writers many_writers.c)

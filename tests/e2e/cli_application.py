@@ -11,8 +11,9 @@ import sys
 import urllib.error
 import urllib.request
 
+import pytest
 from e2e.cli_proxy import FRONT, Proxy
-from e2e.cli_world import LEASEHOLD, PATIENCE, SHORT, STAMPER, Workers
+from e2e.cli_world import LEASEHOLD, PATIENCE, STAMPER, Workers
 from support.process import alone, wait_for
 from support.server import DevServer, free_port
 
@@ -58,7 +59,7 @@ class Application(Workers):
         return self.execute(LEASEHOLD, "run", "g", *options, "--", "env", **variables)
 
     def pod(self, name, *options, **variables):
-        words = self.in_pod(LEASEHOLD, "run", "g", "--identity", name, *SHORT, *options, "--", STAMPER, self.folder / f"{name}.stamps")
+        words = self.in_pod(LEASEHOLD, "run", "g", "--identity", name, *self.times, *options, "--", STAMPER, self.folder / f"{name}.stamps")
         with open(self.folder / f"{name}.log", "w", encoding="utf-8") as log:
             return self.spawn(*words, env={**self.environment, **variables}, stderr=log)
 
@@ -93,6 +94,7 @@ class Application(Workers):
         self.assertIn("leader", self.execute(LEASEHOLD, "status", "g"))
         self.assertIn(f"api.example:{self.port}", self.execute(*alone(), "sh", "-c", '"$0" doctor g; true', LEASEHOLD))
 
+    @pytest.mark.timed
     def test_a_rolling_update_has_one_worker(self):
         self.environment["KUBECONFIG"] = str(self.other.kubeconfig)
         older = [self.pod("old-1", **OLDER)]
@@ -116,6 +118,7 @@ class Application(Workers):
         self.assertEqual(self.leases(), (1, 1))
         self.assert_no_overlap("old-1", "old-2", "new")
 
+    @pytest.mark.timed
     def test_the_namespace_of_the_kubeconfig_is_guarded(self):
         self.request("POST", "/api/v1/namespaces", {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "old"}})
         self.environment["KUBECONFIG"] = str(self.folder / "namespace.kubeconfig")
@@ -129,9 +132,10 @@ class Application(Workers):
         self.assertEqual(self.lease("g")["spec"]["holderIdentity"], "new")
         self.assert_no_overlap("old", "new")
 
+    @pytest.mark.timed
     def test_a_kubeconfig_of_an_unreachable_server_only_delays(self):
         self.other.close()
-        self.leads(*SHORT, KUBECONFIG=str(self.other.kubeconfig))
+        self.leads(*self.times, KUBECONFIG=str(self.other.kubeconfig))
 
     def test_a_proxy_that_is_not_needed_gets_no_request(self):
         proxy = self.proxy(free_port())
@@ -148,6 +152,7 @@ class Application(Workers):
         wait_for(lambda: "cannot be reached" in (self.folder / "leader.log").read_text(), "the outage")
         self.assertEqual(len(proxy.asked), asked)
 
+    @pytest.mark.timed
     def test_a_server_that_only_the_proxy_reaches(self):
         silent = socket.create_server(("127.0.0.1", 0))
         self.addCleanup(silent.close)

@@ -4,6 +4,7 @@ import os
 import subprocess
 import time
 
+import pytest
 from e2e.cli_world import CPU_SHARE, LEASEHOLD, World, cpu_seconds, kubeconfig_for, strange_server
 from support.process import wait_for
 
@@ -50,6 +51,7 @@ class CommandLine(World):
         self.refused("dev", "--listen", says=["leasehold dev: --listen needs a value", "--help"])
 
     def test_settings(self):
+        self.use_default_times()
         run = lambda *flags: ("run", "g", *flags, "--", "true")
         self.refused(*run("--lease-duration", "15"), says=["lease-duration", "15", "unit"])
         self.refused(*run("--lease-duration", "15.5s"), says=["lease-duration", "15.5s"])
@@ -109,6 +111,7 @@ class CommandLine(World):
         self.assertIn("/no/such/file", result.stderr)
 
 
+@pytest.mark.timed
 class Servers(World):
     """Servers that are none. A candidate goes on trying, says why, and spends next to nothing on it."""
 
@@ -190,6 +193,7 @@ class Rights(World):
             for part in (*says, "leases", "coordination.k8s.io"):
                 self.assertIn(part, result.stderr, words)
 
+    @pytest.mark.timed
     def test_garbage_in_every_field_of_the_lock(self):
         good = {"holderIdentity": "x", "leaseDurationSeconds": 2, "acquireTime": "2026-01-01T00:00:00.000000Z", "renewTime": "2026-01-01T00:00:00.000000Z"}
         marks = ["", "{", "[]", '{"holder":7}', "x" * 100_000]
@@ -201,6 +205,7 @@ class Rights(World):
             self.assertEqual(lease["metadata"]["annotations"]["note"], "kept")
             self.assertEqual(lease["spec"]["holderIdentity"], f"g{number}")
 
+    @pytest.mark.timed
     def test_a_holder_of_an_older_time_is_waited_out(self):
         self.put_lease("old", {"holderIdentity": "x", "leaseDurationSeconds": 3, "renewTime": "1999-01-01T00:00:00.000000Z"})
         began = time.clock_gettime_ns(time.CLOCK_BOOTTIME)

@@ -1,8 +1,10 @@
 """Groups shared among Pods, against `leasehold dev`: evenly through the library (Camel's cases), and one at a time with `run --one-of`."""
 import signal
 
-from e2e.cli_world import LEASEHOLD, SHORT, World, read_events
+import pytest
+from e2e.cli_world import LEASEHOLD, World
 from support import BUILD
+from support.candidate import json_lines
 from support.process import wait_for
 
 
@@ -21,7 +23,8 @@ class Balance(World):
     def arrive(self, name, label, groups):
         path = self.folder / f"{name}.lines"
         self.create_pod(name, label)
-        process = self.spawn(BUILD / "balanced_pod", name, f"app={label}", *groups, stdout=open(path, "w"))
+        process = self.spawn(BUILD / "balanced_pod", name, f"app={label}", *groups, stdout=open(path, "w"),
+                             env={**self.environment, **self.times_as_variables()})
         self.pods[name] = (process, path)
         wait_for(lambda: path.read_text().startswith("ready\n"), f"{name} to be up")
 
@@ -74,6 +77,7 @@ class Balance(World):
     def test_two_pods_two_groups(self):
         self.share(2, 2)
 
+    @pytest.mark.timed
     def test_a_pod_that_dies_without_a_word(self):
         groups = [f"g{i}" for i in range(5)]
         for name in ("a", "b"):
@@ -86,12 +90,12 @@ class Balance(World):
     # ---- run --one-of
 
     def run_one_of(self, identity, *flags, end="exec sleep 1000"):
-        path = self.folder / f"{identity}.run"
+        path = self.folder / f"{identity}.events"
         work = (f'exec 9>{self.folder}/{identity}.lock; flock -n 9 || touch {self.folder}/{identity}.overlap; '
                 f'echo "$LEASEHOLD_GROUP" >>{self.folder}/{identity}.groups; {end}')
-        process = self.spawn(LEASEHOLD, "run", "--one-of", "a,b,c", "--identity", identity, *SHORT, "--events", path, "-o", "json", *flags, "--",
+        process = self.spawn(LEASEHOLD, "run", "--one-of", "a,b,c", "--identity", identity, *self.times, "--events", path, "-o", "json", *flags, "--",
                              "sh", "-c", work)
-        return process, lambda: [e["group"] for e in read_events(path) if e["event"] == "started_leading"]
+        return process, lambda: [e["group"] for e in json_lines(path) if e["event"] == "started_leading"]
 
     def status(self):
         rows = [line.split() for line in self.leasehold("status").stdout.splitlines()[1:]]
@@ -130,6 +134,7 @@ class Balance(World):
     def test_each_leads_one_of_members(self):
         self.each_leads_one("q", "--selector", "app=y")
 
+    @pytest.mark.timed
     def test_work_of_one_group_is_dead_before_the_next_begins(self):
         # One candidate, whose lock is taken away again and again.
         # Its work does not want to die, nor does a child of it, and both hold the lock that the next work tries.

@@ -6,7 +6,9 @@ import subprocess
 import time
 import urllib.error
 
-from e2e.cli_world import BUILD, LEASEHOLD, SANITIZED, World, read_events
+import pytest
+from e2e.cli_world import BUILD, LEASEHOLD, LONG_FOR_CONFIGMAP, SANITIZED, World
+from support.candidate import json_lines
 from support.process import wait_for
 
 LEASE, DEADLINE = 5.0, 3.0
@@ -22,12 +24,13 @@ class Scenarios:
     def setUp(self):
         super().setUp()
         self.start_dev()
+        self.times = SETTINGS if self.is_timed else LONG_FOR_CONFIGMAP
 
     def stand(self, group, identity, *more):
         path = self.folder / f"{group}-{identity}.events"
-        process = self.spawn(LEASEHOLD, "candidate", group, "--lock", self.lock, "--identity", identity, "--user-agent", f"pod-{identity}", *SETTINGS, *more,
+        process = self.spawn(LEASEHOLD, "candidate", group, "--lock", self.lock, "--identity", identity, "--user-agent", f"pod-{identity}", *self.times, *more,
                              "-o", "json", stdout=open(path, "w"), stderr=subprocess.DEVNULL)
-        return process, lambda: read_events(path)
+        return process, lambda: json_lines(path)
 
     def stand_all(self, group, identities="abc", more=()):
         return {identity: self.stand(group, identity, *more)[1] for identity in identities}
@@ -64,6 +67,7 @@ class Scenarios:
         self.assertGreaterEqual(next_at - gave_up, LEASE - DEADLINE - 0.5)
         self.assertLessEqual(next_at - began, LEASE + 2 + MARGIN)
 
+    @pytest.mark.timed
     def test_1_pods_start_together(self):
         for number, prepare in enumerate(self.starting_points()):
             with self.subTest(prepare.__name__):
@@ -75,6 +79,7 @@ class Scenarios:
                 self.assertEqual([identity for _, identity in starts], [leader])
                 self.assertLessEqual(starts[0][0] - began, 10 + MARGIN)
 
+    @pytest.mark.timed
     def test_2_the_leaders_requests_are_refused(self):
         candidates = self.stand_all("g")
         leader = self.one_leader(candidates)
@@ -82,6 +87,7 @@ class Scenarios:
         self.fault(action="refuse", code=403, user_agent=f"pod-{leader}")
         self.assert_taken_over(candidates, leader, began)
 
+    @pytest.mark.timed
     def test_3_the_leaders_requests_take_10_s(self):
         candidates = self.stand_all("g")
         leader = self.one_leader(candidates)
@@ -89,6 +95,7 @@ class Scenarios:
         self.fault(action="delay", ms=10000, user_agent=f"pod-{leader}")
         self.assert_taken_over(candidates, leader, began)
 
+    @pytest.mark.timed
     def test_4_short_refusals_change_nothing(self):
         candidates = self.stand_all("g", more=(f"--lease-duration={LEASE + MARGIN}s", f"--renew-deadline={DEADLINE + MARGIN}s"))
         leader = self.one_leader(candidates)
@@ -101,6 +108,7 @@ class Scenarios:
         self.assertIsNone(self.saw(candidates[leader], "stop_work"))
         self.assertEqual(self.one_leader(candidates), leader)
 
+    @pytest.mark.timed
     def test_5_two_groups_are_independent(self):
         groups = {group: self.stand_all(group) for group in ("g1", "g2")}
         leaders = {group: self.one_leader(candidates) for group, candidates in groups.items()}
@@ -223,10 +231,11 @@ class ConfigMap(Scenarios, World):
     def stand_warned(self, group, *more):
         """A candidate whose warnings are looked at."""
         path = self.folder / f"{group}.events"
-        self.spawn(LEASEHOLD, "candidate", group, "--lock", "configmap", "--identity", "a", *SETTINGS, *more, "-o", "json", stdout=open(path, "w"),
+        self.spawn(LEASEHOLD, "candidate", group, "--lock", "configmap", "--identity", "a", *self.times, *more, "-o", "json", stdout=open(path, "w"),
                    stderr=subprocess.DEVNULL)
-        return lambda: read_events(path)
+        return lambda: json_lines(path)
 
+    @pytest.mark.timed
     def test_records_that_nobody_can_read_are_waited_for_then_replaced(self):
         for number, data in enumerate(({"leader.pod.G": "x"}, {"leader.timestamp.G": "2017-08-08T14:43:24Z"}, {"leader.pod.G": "x", "leader.timestamp.G": "yesterday"})):
             group = f"half{number}"
@@ -238,6 +247,7 @@ class ConfigMap(Scenarios, World):
             found = self.request("GET", f"{CONFIGMAPS}/leaders")["data"]
             self.assertEqual((found["foreign"], found[f"leader.pod.{group}"]), ("kept", "a"))
 
+    @pytest.mark.timed
     def test_deleted_while_we_lead(self):
         candidates = self.stand_all("g", "ab")
         leader = self.one_leader(candidates)
@@ -278,6 +288,7 @@ class ConfigMap(Scenarios, World):
             self.assertNotEqual(result.returncode, 0)
             self.assertIn("key of a ConfigMap", result.stderr)
 
+    @pytest.mark.timed
     def test_a_properties_file_of_camel(self):
         self.request("POST", "/api/v1/namespaces/default/pods", {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "a", "labels": {"app": "x"}},
                                                                  "spec": {"containers": [{"name": "c", "image": "i"}]}})
@@ -285,7 +296,7 @@ class ConfigMap(Scenarios, World):
         config.write_text("# of a Camel\nleaseDurationSeconds = 5\nrenewDeadlineSeconds: 3\nretryPeriodSeconds 1\nconfigMapName = locks\npodName = a\nclusterLabels[app]=x\n")
         path = self.folder / "events"
         self.spawn(LEASEHOLD, "candidate", "g", "--config", config, "-o", "json", stdout=open(path, "w"), stderr=subprocess.DEVNULL)
-        wait_for(lambda: self.saw(lambda: read_events(path), "started_leading", identity="a"), "a to lead")
+        wait_for(lambda: self.saw(lambda: json_lines(path), "started_leading", identity="a"), "a to lead")
         self.assertEqual(self.request("GET", f"{CONFIGMAPS}/locks")["data"]["leader.pod.g"], "a")
         members = [json.loads(line) for line in self.leasehold("members", "--config", config, "-o", "json").stdout.splitlines()]
         self.assertEqual([m["name"] for m in members], ["a"])
@@ -307,7 +318,7 @@ class ConfigMap(Scenarios, World):
         self.assertEqual(wait_for(renewed, "the token, which stands in the record from the first renewal on"), token)
         self.assertEqual(sorted(rows), ["camels", "g"])
         self.assertEqual((rows["g"]["leader"], rows["g"]["lock"], rows["g"]["name"], rows["g"]["leasehold"], rows["g"]["lease_duration_s"]),
-                         ("a", "configmap", "leaders", True, 5))
+                         ("a", "configmap", "leaders", True, 600))
         self.assertIsNotNone(rows["g"]["since"])
         self.assertEqual((rows["camels"]["holder"], rows["camels"]["valid"], rows["camels"]["leasehold"]), ("camel-1", False, False))
         one = json.loads(self.leasehold("status", "g", "--lock", "configmap", "-o", "json").stdout)
@@ -315,6 +326,7 @@ class ConfigMap(Scenarios, World):
         self.assertIn("a", self.leasehold("wait", "g", "--lock", "configmap", "--for", "holder=a", "--timeout", "30s", "-o", "json").stdout)
         self.assertEqual(self.leasehold("status", "nobody", "--lock", "configmap").returncode, 4)
 
+    @pytest.mark.timed
     def test_many_writers_all_make_progress(self):
         """Forty here, three hundred in tests/unit/election/test_writers.c, where every watcher's JSON need not be read by one process: a sanitizer
         makes that so slow that fewer have to do."""

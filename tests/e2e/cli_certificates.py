@@ -11,6 +11,7 @@ import sys
 import time
 from typing import Any
 
+import pytest
 from e2e.cli_http import get
 from e2e.cli_world import World
 from support.process import wait_for
@@ -63,9 +64,6 @@ class Certificates(World):
     def data(self, name: str) -> str:
         return base64.b64encode((self.folder / name).read_bytes()).decode()
 
-    def patient(self, identity: str) -> tuple[subprocess.Popen[str], Any]:
-        return self.candidate("g", identity, "--lease-duration", "15s", "--renew-deadline", "10s", "--retry-period", "2s")
-
     def renewed(self) -> None:
         before = self.lease("g")["spec"]["renewTime"]
         wait_for(lambda: self.lease("g")["spec"]["renewTime"] != before, "a renewal")
@@ -74,9 +72,9 @@ class Certificates(World):
         self.put(authority="ca", me="client")
         self.serve("server", "--client-ca", self.folder / "authority.pem")
         self.write_kubeconfig({"certificate-authority": "authority.pem"}, {"client-certificate": "me.pem", "client-key": "me.key"})
-        first, of_first = self.patient("a")
+        first, of_first = self.candidate("g", "a")
         wait_for(lambda: self.saw(of_first, "started_leading"), "a to lead")
-        _, of_second = self.patient("b")
+        _, of_second = self.candidate("g", "b")
         wait_for(lambda: self.saw(of_second, "new_leader", holder="a"), "b to know a")
         for authority, server, client in (("stranger-ca", "stranger-server", "stranger-client"), ("ca", "server", "client")):
             self.put(authority=authority, me=client)
@@ -101,7 +99,7 @@ class Certificates(World):
     def test_a_token_is_rewritten_in_the_kubeconfig(self) -> None:
         self.serve("server")
         self.write_kubeconfig({"certificate-authority": "ca.pem"}, {"token": "first"})
-        _, events = self.patient("a")
+        _, events = self.candidate("g", "a")
         wait_for(lambda: self.saw(events, "started_leading"), "a to lead")
         self.write_kubeconfig({"certificate-authority": "ca.pem"}, {"token": "second"})
         self.fault(action="refuse", code=401, token="first")
@@ -109,6 +107,7 @@ class Certificates(World):
         self.renewed()
         self.assertIsNone(self.saw(events, "stopped_leading"))
 
+    @pytest.mark.timed
     def test_liveness_fails_only_where_a_restart_helps(self) -> None:
         self.serve("server")
         self.write_kubeconfig({"certificate-authority-data": self.data("ca.pem")}, {"token": "t"})

@@ -5,7 +5,8 @@ import pathlib
 import subprocess
 import time
 
-from e2e.cli_world import LEASEHOLD, SHORT, STAMPER, Workers
+import pytest
+from e2e.cli_world import LEASEHOLD, STAMPER, Workers
 from support.process import wait_for
 
 
@@ -22,6 +23,7 @@ class Check(Workers):
     def says(self, identity: str, sentence: str) -> None:
         wait_for(lambda: sentence in self.log(identity).read_text(), f"'{sentence}' in the log of {identity}")
 
+    @pytest.mark.timed
     def test_another_candidate_leads_until_the_check_succeeds(self) -> None:
         """A check of the machine, which does not need a worker."""
         self.check("a", "echo looking; test ! -e sick || { echo no disk; exit 7; }")
@@ -41,6 +43,7 @@ class Check(Workers):
         self.leasehold("resign", "g")
         wait_for(lambda: len(self.stamps("a")) > before, "the next worker of a")
 
+    @pytest.mark.timed
     def test_a_check_that_needs_the_worker_does_not_end_all_work(self) -> None:
         """The only candidate: its worker is restarted although the check fails while there is none."""
         command = f"tail -n 1 a.stamps >last; ! cmp -s last before; new=$?; cp last before; exit $new"
@@ -51,6 +54,7 @@ class Check(Workers):
         self.says("a", "no other candidate leads: this candidate campaigns")
         wait_for(lambda: self.stamps("a")[-1][1] != worker, "the next worker")
 
+    @pytest.mark.timed
     def test_the_check_knows_the_group_and_whether_a_worker_runs(self) -> None:
         self.check("a", "echo $LEASEHOLD_GROUP $LEASEHOLD_WORKER >>seen; test $LEASEHOLD_WORKER = stopped")
         self.says("a", "the check succeeds again")
@@ -65,6 +69,7 @@ class Check(Workers):
         self.assertEqual(process.wait(60), 75)
         self.assertEqual(self.lease("g")["spec"].get("holderIdentity"), "")  # released, not left to expire
 
+    @pytest.mark.timed
     def test_a_paused_worker_is_not_checked(self) -> None:
         self.check("a", "test ! -e frozen", "--on-outage=pause")
         worker = self.works("a")[1]
@@ -77,6 +82,7 @@ class Check(Workers):
         self.request("DELETE", "/leasehold/faults")
         self.assertEqual(self.works("a", frozen_at)[1], worker)
 
+    @pytest.mark.timed
     def test_with_one_of_the_other_group_is_not_taken_either(self) -> None:
         flags = ("--one-of", "g,h", "--check", "test ! -e sick", "--check-interval", "200ms")
         times = ("--lease-duration=60s", "--renew-deadline=40s", "--retry-period=5s")  # alone, it campaigns again after two retry periods
@@ -96,12 +102,13 @@ class Check(Workers):
     def sidecar(self, identity: str, command: str, *flags: str) -> None:
         """It has no HTTP, so a test needs no port. The program beside it is whatever the check says."""
         words = ("--check", command, "--check-interval", "200ms", *flags)
-        self.spawn(LEASEHOLD, "candidate", "g", "--identity", identity, *SHORT, *words, cwd=self.folder, stdout=subprocess.DEVNULL,
+        self.spawn(LEASEHOLD, "candidate", "g", "--identity", identity, *self.times, *words, cwd=self.folder, stdout=subprocess.DEVNULL,
                    stderr=open(self.log(identity), "w"))
 
     def await_leader(self, identity: str) -> None:
         wait_for(lambda: self.leasehold("status", "g", "-o", "name").stdout.strip() == identity, f"{identity} to lead")
 
+    @pytest.mark.timed
     def test_a_program_that_leasehold_did_not_start(self) -> None:
         """The check also runs on standby, since the program does."""
         self.sidecar("a", "test ! -e ill-a && test $LEASEHOLD_WORKER = running")

@@ -7,6 +7,7 @@ import signal
 import subprocess
 import time
 
+import pytest
 from e2e.cli_world import LEASEHOLD, STAMPER, Workers
 from support.process import is_alive, kill_at_one_blow, name_of, tree_of, wait_for
 
@@ -16,10 +17,11 @@ CLEANUP = 'echo "$(ls {folder} | grep -c {name}.address) $LEASEHOLD_IDENTITY $LE
 
 
 class Cleanup(Workers):
-    def run_cleaned(self, name: str, *flags: str, command: str = CLEANUP, worker: str = WORKER, limit: str = "4s") -> subprocess.Popen[bytes]:
+    def run_cleaned(self, name: str, *flags: str, command: str = CLEANUP, worker: str = WORKER, limit: str = "") -> subprocess.Popen[bytes]:
         fill = {"folder": self.folder, "name": name, "stamper": STAMPER, "leasehold": LEASEHOLD}
-        # So much time that a busy machine does not matter.
-        words = ("--lease-duration", "8s", "--cleanup", command.format(**fill), "--cleanup-timeout", limit, *flags)
+        lease = ("--lease-duration", "8s") if self.is_timed else ()  # with room for the clean-up
+        limit = limit or ("4s" if self.is_timed else "1m")
+        words = (*lease, "--cleanup", command.format(**fill), "--cleanup-timeout", limit, *flags)
         process: subprocess.Popen[bytes] = self.run_worker(name, "sh", "-c", worker.format(**fill), flags=words, stderr=open(self.folder / f"{name}.log", "a"))
         return process
 
@@ -79,6 +81,7 @@ class Cleanup(Workers):
         self.assertEqual(a.wait(60), 128 + signal.SIGKILL)
         self.await_cleaned("a", "0", "1 a")
 
+    @pytest.mark.timed
     def test_one_that_takes_too_long_is_killed_with_its_descendants(self) -> None:
         a = self.run_cleaned("a", command="test -e {folder}/a.address || exit 0; setsid sleep 1000 & echo $! >{folder}/pid; sleep 1000", limit="500ms")
         self.works("a")
@@ -88,6 +91,7 @@ class Cleanup(Workers):
         self.assertFalse(is_alive(int((self.folder / "pid").read_text())))
         self.assertIn("killed the command of --cleanup: it had not ended within 500 ms", self.log("a"))
 
+    @pytest.mark.timed
     def test_it_ends_before_another_candidate_leads(self) -> None:
         """A candidate that is cut off from the server, a worker that does not stop, and a clean-up that does not end."""
         self.run_cleaned("a", "--user-agent", "cut-off", limit="3s", worker=WORKER + " --ignore-term",
@@ -119,6 +123,7 @@ class Cleanup(Workers):
         a.wait(60)
         self.await_cleaned("a", "1 a")
 
+    @pytest.mark.timed
     def test_after_the_death_of_a_process_of_leasehold(self) -> None:
         for name in ("keeper", "elector"):
             a = self.run_cleaned(name)
@@ -181,6 +186,7 @@ class Cleanup(Workers):
         a.wait(60)
         self.assertEqual(self.cleaned("a"), ["0", "1 a 0"])
 
+    @pytest.mark.timed
     def test_pause(self) -> None:
         """Frozen work is not over. When it is killed, it is."""
         self.run_cleaned("a", "--on-outage=pause")
@@ -212,6 +218,7 @@ class Cleanup(Workers):
             process.wait(60)
 
     def test_settings_without_time_for_it(self) -> None:
+        self.use_default_times()
         for words, part in ((("--cleanup-timeout", "99ms"), "at least 100 ms"), (("--cleanup-timeout", "soon"), "'soon'"),
                             (("--cleanup-timeout", "20s"), "--cleanup-timeout takes another 20s"),
                             (("--lease-duration", "4s", "--renew-deadline", "2s"), "--cleanup-timeout takes another 2s")):

@@ -7,7 +7,9 @@ import time
 import urllib.parse
 import urllib.request
 
-from e2e.cli_world import KEYS, LEASEHOLD, PATIENCE, SHORT, World, kubeconfig_for, read_events, strange_server
+import pytest
+from e2e.cli_world import KEYS, LEASEHOLD, LONG_FOR_CONFIGMAP, PATIENCE, World, kubeconfig_for, strange_server
+from support.candidate import json_lines
 from support.process import status_of, wait_for
 
 
@@ -34,6 +36,7 @@ class Commands(World):
         self.assertIn("did you mean 'status'?", result.stderr)
         self.assertEqual(self.leasehold().returncode, 2)
 
+    @pytest.mark.timed
     def test_a_list_of_more_than_64_MiB_is_read_in_pages(self):
         names = [f"g{i:03}" for i in range(290)]
         for name in names:
@@ -43,6 +46,7 @@ class Commands(World):
         result = self.leasehold("status", "-A", "-o", "json", "--timeout", "60s")
         self.assertEqual([json.loads(line)["group"] for line in result.stdout.splitlines()], names, result.stderr)
 
+    @pytest.mark.timed
     def test_completion_knows_more_than_a_page(self):
         for i in range(220):
             self.put_lease(f"g{i:03}", {})
@@ -91,6 +95,7 @@ class Commands(World):
         self.assertGreater(int(later["fencing_token"]), int(started["fencing_token"]))
         self.assertEqual(later["lock_uid"], started["lock_uid"])
 
+    @pytest.mark.timed
     def test_one_signal_that_comes_twice_leaves_time_for_the_release(self):
         LONG = ["--lease-duration", "15s", "--renew-deadline", "10s", "--retry-period", "2s"]
 
@@ -116,7 +121,7 @@ class Commands(World):
     def test_a_terminal_that_goes_away(self):
         for ignored in (False, True):  # as under nohup
             group, change = f"hangup-{int(ignored)}", lambda: signal.signal(signal.SIGHUP, signal.SIG_IGN if ignored else signal.SIG_DFL)
-            candidate = self.spawn(LEASEHOLD, "candidate", group, "--identity", "a", *SHORT, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
+            candidate = self.spawn(LEASEHOLD, "candidate", group, "--identity", "a", *self.times, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
                                    preexec_fn=change)
             self.assertEqual(self.leasehold("wait", group, "--for", "holder=a").returncode, 0)
             candidate.send_signal(signal.SIGHUP)
@@ -143,14 +148,20 @@ class Commands(World):
         self.assertEqual(result.returncode, 0, result.stderr)
         row = json.loads(result.stdout)
         self.assertEqual((row["holder"], row["leader"], row["valid"], row["validity"]), ("a", "a", True, "by-record"))
-        self.assertEqual((row["lock"], row["namespace"], row["name"], row["lease_duration_s"], row["transitions"]), ("lease", "default", "g", 4.0, 0))
+        self.assertEqual((row["lock"], row["namespace"], row["name"], row["lease_duration_s"], row["transitions"]), ("lease", "default", "g", 600.0, 0))
         self.assertEqual(row["lock_uid"], started["lock_uid"])
-        self.assertLess(row["last_renewal_age_s"], 4)
+        self.assertLess(row["last_renewal_age_s"], 600)
         self.assertEqual(self.leasehold("status", "g", "-o", "name").stdout, "a\n")
         self.assertIn("a", self.leasehold("status", "g", "-o", "wide").stdout)
+
+    @pytest.mark.timed
+    def test_status_observes_a_renewal(self):
+        _, events = self.candidate("g", "a")
+        wait_for(lambda: self.saw(events, "started_leading"), "a to lead")
         observed = self.leasehold("status", "g", "--observe", "-o", "json")
         self.assertEqual((observed.returncode, json.loads(observed.stdout)["validity"]), (0, "observed"))
 
+    @pytest.mark.timed
     def test_wait_says_why_it_timed_out_and_doubts_an_old_record(self):
         old = {"holderIdentity": "x", "leaseDurationSeconds": 4, "renewTime": "2020-01-01T00:00:00.000000Z"}
         self.put_lease("g", old)
@@ -186,12 +197,13 @@ class Commands(World):
 
     def test_who_has_just_begun_to_lead_is_a_leasehold_already(self):
         # Before its first renewal the record does not say the token of the term.
-        self.candidate("g", "a", "--lease-duration", "60s", "--renew-deadline", "40s", "--renew-interval", "30s")
+        self.candidate("g", "a", "--renew-interval", "3m")
         self.assertEqual(self.leasehold("wait", "g", "--for", "leader").returncode, 0)
         for words in (["g"], []):
             told = json.loads(self.leasehold("status", *words, "-o", "json").stdout)
             self.assertEqual((told["leasehold"], told["fencing_token"]), (True, None))
 
+    @pytest.mark.timed
     def test_status_of_a_released_and_of_an_expired_lock(self):
         process, events = self.candidate("g", "a")
         wait_for(lambda: self.saw(events, "started_leading"), "a to lead")
@@ -233,7 +245,7 @@ class Commands(World):
         wait_for(lambda: self.saw(events, "started_leading"), "a to lead")
         path = self.folder / "watch.events"
         watch = self.spawn(LEASEHOLD, "watch", "g", "h", "-o", "json", stdout=open(path, "w"))
-        seen = lambda: read_events(path)
+        seen = lambda: json_lines(path)
         wait_for(lambda: self.saw(seen, "new_leader", group="g", holder="a"), "the present leader")
         self.fault(action="restart", ms=300)
         wait_for(self.is_up, "the server to be back")
@@ -246,7 +258,7 @@ class Commands(World):
         self.put_lease("other", {"holderIdentity": "x"})
         for lock in ("lease", "configmap"):
             names = [f"{lock}-{i}" for i in range(3)]
-            settings = ("--lock", lock, "--lease-duration", "5s", "--renew-deadline", "3s", "--renew-interval", "1s", "--retry-period", "1s")
+            settings = ("--lock", lock, *LONG_FOR_CONFIGMAP)
             for name in names[:2]:
                 self.candidate(name, name.upper(), *settings)
             path = self.folder / f"{lock}.found"
@@ -254,7 +266,7 @@ class Commands(World):
             wait_for(lambda: listed() >= set(names[:2]), "both locks")
             watch = self.spawn(LEASEHOLD, "watch", "--lock", lock, "-o", "json", stdout=open(path, "w"))
             for name in names:
-                wait_for(lambda: self.saw(lambda: read_events(path), "new_leader", group=name, holder=name.upper()), f"the leader of {name}")
+                wait_for(lambda: self.saw(lambda: json_lines(path), "new_leader", group=name, holder=name.upper()), f"the leader of {name}")
                 if name == names[1]:
                     self.candidate(names[2], names[2].upper(), *settings)
             watch.terminate()
@@ -277,7 +289,7 @@ class Commands(World):
         config.write_text(f"masterUrl = {self.url}\noauthToken = SECRET\ntrustCerts = true\npodName = camel-0\n")
         path = self.folder / "camel.events"
         self.spawn(LEASEHOLD, "candidate", "g", "--config", config, "-o", "json", stdout=open(path, "w"))
-        wait_for(lambda: self.saw(lambda: read_events(path), "started_leading", identity="camel-0"), "camel-0 to lead")
+        wait_for(lambda: self.saw(lambda: json_lines(path), "started_leading", identity="camel-0"), "camel-0 to lead")
         self.assertEqual(self.leasehold("status", "g", "--config", config, "-o", "name").stdout, "camel-0\n")
 
     def test_secrets_stay_secret(self):
@@ -323,6 +335,7 @@ class Commands(World):
         self.assertEqual(self.leasehold("wait", "g", "--for", "leader").stdout, "a\n")
 
     def test_settings_come_from_flags_then_environment_then_file(self):
+        self.use_default_times()
         config = self.folder / "settings"
         config.write_text("# a comment\nidentity = from-file\nlease-duration = 6s\nrenew-deadline = 3s\nretry-period = 500ms\n")
         self.environment.update(LEASEHOLD_CONFIG=str(config), LEASEHOLD_PORT="tcp://10.0.0.1:80", LEASEHOLD_SERVICE_HOST="10.0.0.1")
@@ -331,7 +344,7 @@ class Commands(World):
             self.environment.update(environment)
             path = self.folder / f"{name}.events"
             process = self.spawn(LEASEHOLD, "candidate", name, *flags, "-o", "json", stdout=open(path, "w"))
-            event = wait_for(lambda: self.saw(lambda: read_events(path), "started_leading"), f"{name} to lead")
+            event = wait_for(lambda: self.saw(lambda: json_lines(path), "started_leading"), f"{name} to lead")
             self.assertEqual(event["identity"], name)
             self.assertEqual(self.lease(name)["spec"]["leaseDurationSeconds"], 6)
             process.terminate()

@@ -9,6 +9,7 @@ import shutil
 import subprocess
 import time
 
+import pytest
 from e2e.cli_world import LEASEHOLD, World
 
 ASK = r"""
@@ -88,6 +89,7 @@ class Completion(World):
                 self.assertGreater(len(helped), 3)
                 self.assertEqual(self.offered(command, "--"), helped)
 
+    @pytest.mark.timed
     def test_groups(self):
         self.start_dev()
         for group in ("reports", "results"):
@@ -140,6 +142,7 @@ users: [{name: me}]
         self.environment["KUBECONFIG"] = "/none"
         self.assertEqual(self.offered("status", "--context", ""), set())
 
+    @pytest.mark.timed
     def test_namespaces(self):
         self.start_dev()
         self.assertEqual(self.offered("status", "-n", ""), {"default", "kube-system"})
@@ -154,6 +157,7 @@ users: [{name: me}]
                 result = subprocess.run([shell, "-n", self.scripts[shell]], capture_output=True, text=True)
                 self.assertEqual((result.returncode, result.stderr), (0, ""))
 
+    @pytest.mark.timed
     def test_what_zsh_completes(self):
         if not shutil.which("zsh"):
             self.skipTest("zsh is not here")
@@ -171,6 +175,7 @@ users: [{name: me}]
         self.assertEqual(zsh.completed("leasehold run g --once -- mkfif"), "run g --once -- mkfifo")
         self.assertEqual(zsh.completed("leasehold run g -- leasehold stat"), "run g -- leasehold status")
 
+    @pytest.mark.timed
     def test_what_fish_completes(self):
         if not shutil.which("fish"):
             self.skipTest("fish is not here")

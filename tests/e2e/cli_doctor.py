@@ -10,7 +10,7 @@ import sys
 import time
 import unittest
 
-from e2e.cli_world import LEASEHOLD, SHORT, World, clean_environment, kubeconfig_for, strange_server
+from e2e.cli_world import LEASEHOLD, World, clean_environment, kubeconfig_for, strange_server
 from support.process import name_of, tree_of, wait_for
 
 FRONT = pathlib.Path(__file__).resolve().parents[1] / "tls_front.py"
@@ -59,6 +59,7 @@ class Doctor(World):
         self.assertTrue(all(line.startswith(("ok    ", "warn  ", "fail  ")) for line in text), text)
 
     def test_what_the_settings_mean(self):
+        self.use_default_times()
         findings = self.examine("g", "--lease-duration", "60s")
         # The figures are those of tests/unit/settings/test_meaning.c; a slow machine answers later.
         self.one(findings, "outage", "ok", "does not stop the leader's work, whenever it begins; one of 40s always does (with the library; ")
@@ -77,6 +78,7 @@ class Doctor(World):
         self.one(findings, "requests", "ok", "up to 30 from each standby, which has no permission to watch the lock")
 
     def test_what_outlive_needs(self):
+        self.use_default_times()
         key = self.folder / "key"
         given = ("g", "--outlive", "1h", "--outlive-key-file", key)
         findings = self.examine(*given)
@@ -92,6 +94,7 @@ class Doctor(World):
         self.assertEqual([f for what in ("key", "lock", "rights") for f in findings[what] if f[0] != "ok"], [])
 
     def test_a_watch_that_is_allowed_and_refused(self):
+        self.use_default_times()
         self.fault(action="refuse", code=500, verb="watch", resource="leases", namespace="default")
         findings = self.examine("g")
         self.one(findings, "rights", "ok", "watch leases/g")
@@ -125,6 +128,7 @@ class Doctor(World):
 
     def test_the_options_of_the_run_beside_it(self):
         """As `kubectl exec` starts it: with the environment of the container, and without the options of `run`."""
+        self.use_default_times()
         (self.folder / "settings").write_text("lease-duration = 30s\n")
         run = self.spawn(LEASEHOLD, "run", "g", "--lock-name", "theirs", "--config", self.folder / "settings", "--token", "secret", "--", "sleep", "1000",
                          stderr=subprocess.DEVNULL)
@@ -147,6 +151,7 @@ class Doctor(World):
 
     @unittest.skipUnless(os.getuid() == 0, "only root may make a container")
     def test_in_a_container_it_finds_the_run_itself(self):
+        self.use_default_times()
         self.folder.chmod(0o755)
         self.kubeconfig.chmod(0o644)
         container = self.spawn("unshare", "--pid", "--fork", "--kill-child", "--mount-proc", "setpriv", "--reuid=nobody", "--clear-groups", LEASEHOLD, "run", "g", "--lock-name", "theirs", "--", "sleep", "1000",
@@ -173,6 +178,7 @@ class Doctor(World):
         self.one(self.examine("odd"), "history", "warn", "5000 changes of leader", "leasehold watch odd")
 
     def test_settings_that_contradict_each_other(self):
+        self.use_default_times()
         findings = self.examine(LEASEHOLD_RENEW_DEADLINE="15s")
         self.one(findings, "settings", "fail", "LEASEHOLD_RENEW_DEADLINE", "change them together")
         self.one(findings, "server", "ok", "answers")  # the rest is looked at all the same
@@ -240,6 +246,6 @@ class Doctor(World):
 
     def test_bad_command_lines(self):
         for arguments in (("a", "b"), ("A!",), ("--timeout", "5"), ("--timeout", "never"), ("g", "--", "x"), ("--lock", "paper")):
-            result = self.leasehold("doctor", *arguments, *SHORT)
+            result = self.leasehold("doctor", *arguments, *self.times)
             self.assertEqual((result.returncode, result.stdout), (2, ""), (arguments, result))
             self.assertEqual(len(result.stderr.strip().splitlines()), 1, result.stderr)

@@ -4,6 +4,7 @@ import signal
 import subprocess
 import time
 
+import pytest
 from e2e.cli_world import LEASEHOLD, STAMPER, Workers
 from support.process import kill_at_one_blow, name_of, signal_all, tree_of, wait_for
 
@@ -33,6 +34,7 @@ class Duplicates(Workers):
         kill_at_one_blow(process.pid, but)
         process.wait()
 
+    @pytest.mark.timed
     def test_two_of_one_name_never_both_lead_and_both_say_so(self):
         short = ["--lease-duration", "4s", "--renew-deadline", "2s", "--retry-period", "500ms"]
         first = self.start("first", flags=short)

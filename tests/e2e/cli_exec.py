@@ -10,7 +10,8 @@ import subprocess
 import sys
 import time
 
-from e2e.cli_world import LEASEHOLD, SHORT, World
+import pytest
+from e2e.cli_world import LEASEHOLD, World
 from support.process import is_alive, wait_for
 
 FRONT = pathlib.Path(__file__).resolve().parents[1] / "tls_front.py"
@@ -67,12 +68,14 @@ class Plugins(World):
         result = self.leasehold("status", "g", "--token", f"t{runs}")
         self.assertEqual((result.returncode, self.runs()), (4, runs), result.stderr)  # a token that is given is enough
 
+    @pytest.mark.timed
     def test_a_slow_plugin_is_waited_for(self):
         self.plugin("plugin", PLUGIN.replace("sleep 0.3", "sleep 3"))
         for words in (["status", "g"], ["status", "g", "--timeout", "30s"]):
             result = self.leasehold(*words)
             self.assertEqual(result.returncode, 4, result.stderr)
 
+    @pytest.mark.timed
     def test_a_plugin_that_hangs_takes_no_more_than_the_time_given(self):
         self.plugin("plugin", "#!/bin/sh\necho $$ >pid.new && mv pid.new pid\nexec sleep 1000\n")
         for words in (["status", "g"], ["status"], ["status", "-A", "--lock", "configmap"], ["members"], ["wait", "g", "--for", "leader"]):
@@ -96,10 +99,11 @@ class Plugins(World):
             wait_for(lambda: not is_alive(pid), f"the plugin of {words} to end")
             (self.folder / "pid").unlink()
 
+    @pytest.mark.timed
     def test_a_plugin_that_hangs_is_no_outage(self):
         self.plugin("plugin", "#!/bin/sh\nexec sleep 1000\n")
         log = self.folder / "log"
-        process = self.spawn(LEASEHOLD, "run", "g", *SHORT, "--", "true", stdout=subprocess.DEVNULL, stderr=open(log, "w"))
+        process = self.spawn(LEASEHOLD, "run", "g", *self.times, "--", "true", stdout=subprocess.DEVNULL, stderr=open(log, "w"))
         wait_for(lambda: "; still waiting" in log.read_text(), "a warning")
         time.sleep(5)  # longer than the time after which it is said again, or than an outage needs to be noticed
         process.terminate()
@@ -145,6 +149,7 @@ class Plugins(World):
         self.assertEqual(result.returncode, 1, result.stdout)
         self.assertRegex(result.stdout, r"fail  credentials: .*the identity provider is away")
 
+    @pytest.mark.timed
     def test_a_leader_outlives_its_tokens(self):
         (self.folder / "life").write_text("7")
         _, events = self.candidate("g", "a")
@@ -153,6 +158,7 @@ class Plugins(World):
         self.assertEqual([e["event"] for e in events() if e["event"] in ("started_leading", "stopped_leading")], ["started_leading"])
         self.assertEqual(self.lease("g")["spec"]["holderIdentity"], "a")
 
+    @pytest.mark.timed
     def test_a_leader_outlives_a_plugin_that_is_away_for_a_while(self):
         (self.folder / "life").write_text("28")  # asked for anew 7 s before its end, and again 5 s after a failure
         _, events = self.candidate("g", "a")
@@ -176,7 +182,7 @@ class Plugins(World):
         self.assertEqual([e["event"] for e in events() if e["event"] in ("started_leading", "stopped_leading")], ["started_leading"])
 
     def test_the_standard_input_of_run_is_the_commands(self):
-        result = subprocess.run([LEASEHOLD, "run", "g", *SHORT, "--", "cat"], input="hello\n", env=self.environment, capture_output=True, text=True, timeout=60)
+        result = subprocess.run([LEASEHOLD, "run", "g", *self.times, "--", "cat"], input="hello\n", env=self.environment, capture_output=True, text=True, timeout=60)
         self.assertEqual((result.returncode, result.stdout), (0, "hello\n"), result.stderr)
         self.assertEqual((self.folder / "stdin").read_text(), "")
 

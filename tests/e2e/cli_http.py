@@ -9,7 +9,7 @@ import subprocess
 import urllib.error
 import urllib.request
 
-from e2e.cli_world import LEASEHOLD, SHORT, World
+from e2e.cli_world import LEASEHOLD, World
 from support.process import wait_for
 from support.server import free_port
 
@@ -42,7 +42,7 @@ class Http(World):
 
     def served(self, *words, rest=()):
         port = free_port()
-        process = self.spawn(LEASEHOLD, *words, *SHORT, "--http", f"127.0.0.1:{port}", *rest, stdout=subprocess.DEVNULL)
+        process = self.spawn(LEASEHOLD, *words, *self.times, "--http", f"127.0.0.1:{port}", *rest, stdout=subprocess.DEVNULL)
         wait_for(lambda: get(port, "/livez") == (200, "ok\n"), "the probe to answer")
         return process, port
 
@@ -99,7 +99,7 @@ class Http(World):
         deploy = pathlib.Path(__file__).resolve().parents[2] / "deploy"
         key = self.folder / "key"
         key.write_text("0123456789abcdef")
-        _, port = self.served("candidate", "g", "--identity", "a", "--outlive", "1m", "--outlive-key-file", key)
+        _, port = self.served("candidate", "g", "--identity", "a", "--outlive", "1h", "--outlive-key-file", key)
         served = set(re.findall(r"^# TYPE (\S+)", get(port, "/metrics")[1], re.M))
         dashboard = json.loads((deploy / "grafana-dashboard.json").read_text())
         asked = [target["expr"] for panel in dashboard["panels"] for target in panel["targets"]]
@@ -114,7 +114,7 @@ class Http(World):
 
     def test_a_port_alone_means_all_addresses(self):
         port = free_port()
-        self.spawn(LEASEHOLD, "candidate", "g", *SHORT, "--http", f":{port}", stdout=subprocess.DEVNULL)
+        self.spawn(LEASEHOLD, "candidate", "g", *self.times, "--http", f":{port}", stdout=subprocess.DEVNULL)
         addresses = ["127.0.0.1", "127.0.0.2"]
         with socket.socket(socket.AF_INET6) as s:
             if s.connect_ex(("::1", port)) != errno.EADDRNOTAVAIL:  # this machine speaks IPv6
@@ -129,7 +129,7 @@ class Http(World):
 
     def test_sidecar_listens_where_its_like_did(self):
         port = free_port()
-        self.spawn(LEASEHOLD, "sidecar", "g", "--identity", "s", *SHORT, "--http", f"127.0.0.1:{port}", stdout=subprocess.DEVNULL)
+        self.spawn(LEASEHOLD, "sidecar", "g", "--identity", "s", *self.times, "--http", f"127.0.0.1:{port}", stdout=subprocess.DEVNULL)
         wait_for(lambda: get(port, "/") == (200, '{"name":"s"}'), "the sidecar to lead")
         self.assertIn("127.0.0.1:4040", self.leasehold("sidecar", "--help").stdout)
 

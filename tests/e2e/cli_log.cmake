@@ -1,6 +1,5 @@
 # What `run` says on stderr, and readers that do not read.
-add_test(NAME e2e/cli/log COMMAND ${pytest} ${CMAKE_CURRENT_SOURCE_DIR}/cli_log.py ${side_by_side})
-set_tests_properties(e2e/cli/log PROPERTIES TIMEOUT 600 LABELS e2e)
+e2e_test(e2e/cli/log cli_log.py)
 
 # What both stand on, without a server.
 add_executable(test_cli_lines ${PROJECT_SOURCE_DIR}/tests/unit/cli/test_lines.c)

@@ -8,7 +8,8 @@ import signal
 import subprocess
 from typing import Any
 
-from e2e.cli_world import KEYS, LEASEHOLD, SHORT, Workers
+import pytest
+from e2e.cli_world import KEYS, LEASEHOLD, LONG_FOR_RESIGN, Workers
 from support.process import wait_for
 
 DATED = re.compile(r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z leasehold( run)?: (g: )?(.*)$")
@@ -26,13 +27,13 @@ def sentences(log: str) -> list[str]:
 
 class Log(Workers):
     def run_to_end(self, *flags: str, script: str) -> tuple[int, str]:
-        result = self.leasehold("run", "g", *SHORT, *flags, "--", "sh", "-c", script)
+        result = self.leasehold("run", "g", *self.times, *flags, "--", "sh", "-c", script)
         self.assertEqual(result.stdout, "", "only CMD uses stdout")
         return result.returncode, result.stderr
 
     def start(self, *flags: str, script: str = "exec sleep 60", identity: str = "a") -> tuple[subprocess.Popen[str], Any]:
         path = self.folder / f"{identity}.log"
-        process = self.spawn(LEASEHOLD, "run", "g", "--identity", identity, *SHORT, *flags, "--", "sh", "-c", script, stderr=open(path, "w"),
+        process = self.spawn(LEASEHOLD, "run", "g", "--identity", identity, *self.times, *flags, "--", "sh", "-c", script, stderr=open(path, "w"),
                              stdout=subprocess.DEVNULL)
         return process, lambda: sentences(path.read_text())
 
@@ -59,6 +60,7 @@ class Log(Workers):
         self.assertEqual(lines[3:], ["the worker was ended by signal 9 (KILL)"])
 
     def test_a_handover(self) -> None:
+        self.times = LONG_FOR_RESIGN
         _, log = self.start()
         self.said(log, "started the worker")
         _, other = self.start(identity="b")
@@ -78,6 +80,7 @@ class Log(Workers):
         self.take_over("g")
         self.said(log, "killed the worker: the lock was taken over, changed or deleted")
 
+    @pytest.mark.timed
     def test_an_outage_is_one_line_and_so_is_its_end(self) -> None:
         _, log = self.start()
         self.said(log, "started the worker")
@@ -91,6 +94,7 @@ class Log(Workers):
         self.said(log, "started the worker", 2)
         self.assertEqual(len(log()), 6, log())
 
+    @pytest.mark.timed
     def test_what_the_settings_mean_is_logged_if_asked(self) -> None:
         code, log = self.run_to_end("-v", script="exit 0")
         first = sentences("\n".join(log.splitlines()[:3]))

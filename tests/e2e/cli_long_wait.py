@@ -10,6 +10,7 @@ import re
 import shlex
 import time
 
+import pytest
 from e2e import cli_proxy
 from e2e.cli_world import PATIENCE, Workers
 from support.process import wait_for
@@ -113,6 +114,7 @@ class LongWait(Workers):
         self.works(way)
         self.answers(way, "/metrics", r"(?s)^(?!.*command=)")
 
+    @pytest.mark.timed
     def test_the_named_command_ends_the_wait(self):
         at_once(self.ends_the_wait, ("started-late", "without-option", *EDITS, *TWO_EDITS))
 
@@ -134,6 +136,7 @@ class LongWait(Workers):
         self.assertLess(self.stamps(f"{way}-a")[-1][0], released, way)
         self.assert_no_overlap(f"{way}-a", f"{way}-b")
 
+    @pytest.mark.timed
     def test_a_wrong_declaration_is_safe_while_an_heir_reaches_the_server(self):
         at_once(self.outlasts_the_worker, ("unchanged", *EDITS))
 

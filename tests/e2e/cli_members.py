@@ -5,7 +5,9 @@ import signal
 import subprocess
 import time
 
-from e2e.cli_world import KEYS, LEASEHOLD, World, now_utc, read_events
+import pytest
+from e2e.cli_world import KEYS, LEASEHOLD, World, now_utc
+from support.candidate import json_lines
 from support.process import wait_for
 
 PODS = "/api/v1/namespaces/default/pods"
@@ -37,7 +39,7 @@ class Members(World):
         path = self.folder / f"{name}.events"
         process = self.spawn(LEASEHOLD, "watch", "--members", "-o", "json", *more, stdout=open(path, "w"), stderr=subprocess.PIPE)
         self.watching = process
-        return lambda: [e for e in read_events(path) if e["event"] == "members"]
+        return lambda: [e for e in json_lines(path) if e["event"] == "members"]
 
     def read_later(self, *more):
         """Follows into a pipe. Returns a function that begins to read it, and returns the events of members so far as watch() does."""
@@ -48,7 +50,7 @@ class Members(World):
 
         def begin():
             self.spawn("cat", stdin=read_end, stdout=open(path, "w"))
-            return lambda: [e for e in read_events(path) if e["event"] == "members"]
+            return lambda: [e for e in json_lines(path) if e["event"] == "members"]
         return begin
 
     def sees(self, events, *names):
@@ -111,13 +113,14 @@ class Members(World):
 
     # ---- the leader's address ----
 
+    @pytest.mark.timed
     def test_status_and_watch_tell_where_the_leader_is(self):
         path = self.folder / "watch.events"
         self.spawn(LEASEHOLD, "watch", "g", "-o", "json", stdout=open(path, "w"))
         self.pod("a", True)
         _, events = self.candidate("g", "a")
         wait_for(lambda: self.saw(events, "started_leading"), "a to lead")
-        told = wait_for(lambda: next((e for e in read_events(path) if e["event"] == "leader_address"), None), "the address")
+        told = wait_for(lambda: next((e for e in json_lines(path) if e["event"] == "leader_address"), None), "the address")
         self.assertEqual(set(told), KEYS | {"address"})
         self.assertEqual((told["group"], told["holder"], told["address"]), ("g", "a", "10.0.0.7"))
         status = lambda: json.loads(self.leasehold("status", "g", "-o", "json").stdout)
@@ -133,7 +136,7 @@ class Members(World):
         self.assertIsNone(status()["address"])
         self.fault(action="hang", verb="get", resource="pods")
         self.assertEqual((status()["leader"], status()["address"]), ("a", None))
-        self.assertEqual([e for e in read_events(path) if e["event"] == "warning"], [])
+        self.assertEqual([e for e in json_lines(path) if e["event"] == "warning"], [])
 
     # ---- following ----
 
@@ -252,7 +255,7 @@ class Members(World):
 
     def test_a_warning_about_the_lock_does_not_hide_the_members(self):
         """The holder's lease is longer than ours, which is worth a warning, and the list of Pods arrives after it."""
-        self.put_lease("g", {"holderIdentity": "x", "leaseDurationSeconds": 600, "renewTime": now_utc()})
+        self.put_lease("g", {"holderIdentity": "x", "leaseDurationSeconds": 3600, "renewTime": now_utc()})
         self.pod("x")
         self.fault(action="delay", ms=500, verb="list", resource="pods")
         result = self.leasehold("members", "g", "-o", "name")
@@ -267,11 +270,11 @@ class Members(World):
         # A watch of members goes on trying, and that of a group beside it is not disturbed.
         path = self.folder / "watch.events"
         self.spawn(LEASEHOLD, "watch", "g", "--members", "-o", "json", stdout=open(path, "w"))
-        wait_for(lambda: any(e["event"] == "warning" and "forbids to list pods" in e["reason"] for e in read_events(path)), "a warning")
+        wait_for(lambda: any(e["event"] == "warning" and "forbids to list pods" in e["reason"] for e in json_lines(path)), "a warning")
         self.candidate("g", "a")
-        wait_for(lambda: any(e["event"] == "new_leader" and e["holder"] == "a" for e in read_events(path)), "a to lead")
+        wait_for(lambda: any(e["event"] == "new_leader" and e["holder"] == "a" for e in json_lines(path)), "a to lead")
         self.mend()
-        wait_for(lambda: any(e["event"] == "members" for e in read_events(path)), "members")
+        wait_for(lambda: any(e["event"] == "members" for e in json_lines(path)), "members")
 
     def test_bad_input(self):
         for words, parts in (

@@ -2,7 +2,8 @@
 import signal
 import subprocess
 
-from e2e.cli_world import LEASEHOLD, SHORT, World, read_events
+from e2e.cli_world import LEASEHOLD, World
+from support.candidate import json_lines
 from support.process import wait_for
 
 PODS = "/api/v1/namespaces/default/pods"
@@ -31,9 +32,9 @@ class Notice(World):
 
     def stand(self, identity, *flags):
         path = self.folder / f"{identity}.events"
-        process = self.spawn(LEASEHOLD, "run", "g", "--identity", identity, *SHORT, "--events", path, "-o", "json", *flags, "--", "sleep", "1000",
+        process = self.spawn(LEASEHOLD, "run", "g", "--identity", identity, *self.times, "--events", path, "-o", "json", *flags, "--", "sleep", "1000",
                              stderr=subprocess.PIPE)
-        return process, lambda: read_events(path)
+        return process, lambda: json_lines(path)
 
     def test_the_label_follows_the_leader(self):
         self.create_pod("a")

@@ -6,7 +6,8 @@ import json
 import signal
 import subprocess
 
-from e2e.cli_world import LEASEHOLD, SHORT, Workers
+import pytest
+from e2e.cli_world import LEASEHOLD, LONG_FOR_CONFIGMAP, Workers
 from support.process import kill_at_one_blow, wait_for
 
 
@@ -14,8 +15,9 @@ class OnceEvery(Workers):
     def machine(self, identity: str, *flags: str, job: str = "sleep 0.3", every: str = "1h") -> subprocess.Popen[str]:
         """One start by cron. Each run of the job leaves a line."""
         script = f"echo {identity} >>{self.folder}/runs; {job}"
-        short = [f"{name}={value}" for name, value in zip(SHORT[::2], SHORT[1::2]) if name not in flags]  # a repeated option gets a warning
-        process: subprocess.Popen[str] = self.spawn(LEASEHOLD, "run", "nightly", "--once-every", every, "--identity", identity, *short, *flags,
+        # A repeated option gets a warning.
+        times = [f"{name}={value}" for name, value in zip(self.times[::2], self.times[1::2]) if name not in flags]
+        process: subprocess.Popen[str] = self.spawn(LEASEHOLD, "run", "nightly", "--once-every", every, "--identity", identity, *times, *flags,
                                                     "--", "sh", "-c", script, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         return process
 
@@ -45,7 +47,7 @@ class OnceEvery(Workers):
 
     def standby(self, identity: str, *flags: str) -> subprocess.Popen[str]:
         """A start that has seen the holder."""
-        process = self.machine(identity, *flags, "--events", f"{self.folder}/{identity}.run", "-o", "json")
+        process = self.machine(identity, *flags, "--events", f"{self.folder}/{identity}.events", "-o", "json")
         wait_for(lambda: self.events(identity), "the standby")
         return process
 
@@ -61,6 +63,7 @@ class OnceEvery(Workers):
         row = json.loads(self.leasehold("status", "nightly", "-o", "json", *flags).stdout)
         return [row[f"last_run_{name}"] for name in ("by", "result", "status", "forced")]
 
+    @pytest.mark.timed
     def test_a_shortened_outlive_gets_a_warning(self) -> None:
         key, options = self.folder / "key", self.folder / "options"
         key.write_text("0123456789abcdef0123\n")
@@ -80,13 +83,14 @@ class OnceEvery(Workers):
         self.ends(self.machine("a", *job, every="1d"), 0)
         self.assertEqual(len(self.runs()), 6)
 
+    @pytest.mark.timed
     def test_the_log_has_the_shortened_outlive(self) -> None:
         key, log = self.folder / "key", self.folder / "log"
         key.write_text("0123456789abcdef0123\n")
         self.put_lease("nightly", {})
         with open(log, "w") as stderr:
             for identity in "ab":
-                self.spawn(LEASEHOLD, "run", "nightly", "-v", *SHORT, "--identity", identity, "--once-every=2m", "--rerun", "--outlive=1h",
+                self.spawn(LEASEHOLD, "run", "nightly", "-v", *self.times, "--identity", identity, "--once-every=2m", "--rerun", "--outlive=1h",
                            "--outlive-key-file", key, "--", "sleep", "600", stderr=stderr)
         wait_for(lambda: "the work can go on for 54s" in log.read_text(), log.read_text)
         self.assertEqual(self.lease("nightly")["spec"]["leaseDurationSeconds"], 60)
@@ -102,6 +106,7 @@ class OnceEvery(Workers):
             self.assertEqual(len(self.runs()), tick)
             self.note(hours=-1)
 
+    @pytest.mark.timed
     def test_a_job_that_takes_longer_than_the_interval_is_not_started_again(self) -> None:
         first = self.machine("a", job="sleep 1000")
         wait_for(self.runs, "the job")
@@ -111,6 +116,7 @@ class OnceEvery(Workers):
         self.assertEqual(self.runs(), ["a"])
         first.send_signal(signal.SIGTERM)
 
+    @pytest.mark.timed
     def test_a_machine_dies_in_the_middle(self) -> None:
         repeats = self.machine("a", "--rerun", job="sleep 1000")
         wait_for(self.runs, "the job")
@@ -125,6 +131,7 @@ class OnceEvery(Workers):
         self.note(hours=-1)
         self.assertEqual((self.machine("f").wait(60), self.runs()), (0, ["a", "c", "f"]))
 
+    @pytest.mark.timed
     def test_a_short_interval_outlasts_the_lease_of_a_dead_machine(self) -> None:
         kill_at_one_blow(self.gated("a", "--lease-duration", "5s").pid)
         self.note(hours=-1)
@@ -144,6 +151,7 @@ class OnceEvery(Workers):
         self.ends(self.machine("c", "--rerun"), 0)
         self.assertEqual(self.runs(), ["a", "c"])
 
+    @pytest.mark.timed
     def test_a_run_that_an_outage_interrupts_is_repeated(self) -> None:
         first = self.gated("a")
         self.fault(action="refuse", code=503)
@@ -159,6 +167,7 @@ class OnceEvery(Workers):
         (self.folder / "gate").touch()
         return process
 
+    @pytest.mark.timed
     def test_a_success_is_recorded_after_an_outage(self) -> None:
         first = self.succeeds_in_an_outage("--rerun")
         self.assertRaises(subprocess.TimeoutExpired, first.wait, 5)
@@ -167,6 +176,7 @@ class OnceEvery(Workers):
         self.ends(self.machine("b", "--rerun"), 0)
         self.assertEqual(self.runs(), ["a"])
 
+    @pytest.mark.timed
     def test_a_success_that_cannot_be_recorded_is_reported(self) -> None:
         self.ends(self.succeeds_in_an_outage(), 0, "has succeeded, but this could not be recorded")
 
@@ -177,6 +187,7 @@ class OnceEvery(Workers):
         first.terminate()
         self.assertEqual(first.wait(60), 0)
 
+    @pytest.mark.timed
     def test_a_higher_priority_does_not_interrupt_the_job(self) -> None:
         first, second = self.gated("a"), self.standby("b", "--rerun", "--priority", "10")
         self.renewals(19)  # a takeover begins after two leases, which are 16 renewals
@@ -184,7 +195,7 @@ class OnceEvery(Workers):
         self.assertEqual((first.wait(60), second.wait(60), self.runs()), (0, 0, ["a"]))
 
     def test_only_the_start_that_runs_the_job_cleans_up(self) -> None:
-        flags = ("--lease-duration", "15s", "--cleanup", f"echo cleanup >>{self.folder}/runs")
+        flags = ("--cleanup-timeout", "1m", "--cleanup", f"echo cleanup >>{self.folder}/runs")
         first = self.gated("a", *flags)
         self.ends(self.machine("b", *flags), 0)
         (self.folder / "gate").touch()
@@ -192,7 +203,7 @@ class OnceEvery(Workers):
 
     def test_a_failure_is_shown_and_a_forced_run_mends_it(self) -> None:
         for lock in ("--lock=lease", "--lock=configmap"):
-            flags = (lock, "--lease-duration", "15s", "--renew-deadline", "10s", "--retry-period", "2s")
+            flags = (lock, *LONG_FOR_CONFIGMAP)
             self.ends(self.machine("a", *flags, job="exit 7"), 7)
             self.ends(self.machine("b", *flags, "--rerun", every="7d"), 0, "by a has failed with status 7")
             self.ends(self.machine("b", *flags, "--skipped-status", "9"), 9, "has failed")
@@ -227,6 +238,7 @@ class OnceEvery(Workers):
         self.assertIn("a clock is wrong", second.communicate(timeout=60)[0])
         self.assertEqual((second.returncode, self.runs()), (75, ["a"]))
 
+    @pytest.mark.timed
     def test_nobody_could_run_it(self) -> None:
         self.fault(action="refuse", code=500)
         machine = self.machine("a", every="4s")

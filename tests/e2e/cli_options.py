@@ -70,6 +70,7 @@ class Options(Workers):
             self.assertNotIn("more than once", self.leasehold(*line.split()).stderr)
 
     def test_doctor_shows_origins(self) -> None:
+        self.use_default_times()
         file = self.folder / "application.yaml"
         file.write_text("camel.cluster.kubernetes:\n  config-map-name: x\n  oauth-token: hidden\n  colour: red\nleasehold.once: yes\n")
         said = self.leasehold("doctor", "g", "--config", file, "--jitter=2", env={**self.environment, "LEASEHOLD_IDENTITY": "a"}).stdout
@@ -142,6 +143,7 @@ class Options(Workers):
         self.assertEqual(set(seen.read_text().split()), {"g-0=0", "g-1=1"})
 
     def test_a_request_for_too_much_time(self) -> None:
+        self.use_default_times()
         for command, rest, advice in (("sidecar", (), "request less than 10.8s"), ("run", ("--", "sleep", "1000"), "promises no time")):
             self.request_too_much(command, rest, advice)
 

@@ -5,6 +5,7 @@ import json
 import subprocess
 import time
 
+import pytest
 from e2e.cli_world import LEASEHOLD, Workers
 from support.process import kill_at_one_blow, wait_for
 
@@ -41,6 +42,7 @@ class Outlive(Workers):
         time.sleep(LEASE + 1)
         self.works("a", time.clock_gettime_ns(time.CLOCK_BOOTTIME))
 
+    @pytest.mark.timed
     def test_the_worker_goes_on_without_the_server(self) -> None:
         self.work("a", "b", "c")
         self.works("a")
@@ -54,6 +56,7 @@ class Outlive(Workers):
         wait_for(lambda: any("a worked on for 1" in event["message"] for event in self.request("GET", "/api/v1/namespaces/default/events")["items"]),
                  "the Event about the outage")
 
+    @pytest.mark.timed
     def test_an_heir_takes_over_after_the_short_lease(self) -> None:
         a, b = self.work("a", "b")
         self.works("a")
@@ -63,6 +66,7 @@ class Outlive(Workers):
         self.assertLess(time.monotonic() - died, 4 * LEASE)
         self.assert_no_overlap("a", "b")
 
+    @pytest.mark.timed
     def test_a_leader_that_is_cut_off_stops_if_it_is_asked_to_hand_over(self) -> None:
         self.work_without_the_server()
         self.spawn(LEASEHOLD, "resign", "g", stderr=subprocess.DEVNULL)
@@ -72,6 +76,7 @@ class Outlive(Workers):
         time.sleep(1)
         self.assertLess(self.stamps("a")[-1][0], over)
 
+    @pytest.mark.timed
     def test_a_leader_without_its_heir_stops_in_time(self) -> None:
         a, b = self.work("a", "b")
         self.works("a")
@@ -85,6 +90,7 @@ class Outlive(Workers):
         self.request("DELETE", f"/leasehold/faults/{rule}")
         self.works("a", over)
 
+    @pytest.mark.timed
     def test_an_operator_ends_the_long_lease_after_a_disaster(self) -> None:
         dead = self.work("a", "b", "c")
         self.works("a")
@@ -103,6 +109,7 @@ class Outlive(Workers):
         self.works("d")
         self.assertLess(time.monotonic() - began, LEASE)
 
+    @pytest.mark.timed
     def test_doctor_reports_heirs_on_the_machine_of_the_leader(self) -> None:
         def spread() -> list[dict[str, str]]:
             findings = map(json.loads, self.leasehold("doctor", "g", "-o", "json").stdout.splitlines())
@@ -116,6 +123,7 @@ class Outlive(Workers):
         wait_for(lambda: self.heirs() == 0, "a record without heirs")
         self.assertEqual(spread(), [])
 
+    @pytest.mark.timed
     def test_a_leader_that_is_wrongly_declared_dead(self) -> None:
         """It is cut off from the server. Its heir is not, and promises nothing more before the lease is released."""
         self.work_without_the_server()
@@ -123,6 +131,7 @@ class Outlive(Workers):
         self.works("b")
         self.assert_no_overlap("a", "b")
 
+    @pytest.mark.timed
     def test_an_heir_with_a_silent_watch_learns_of_a_declared_death_in_time(self) -> None:
         self.work_without_the_server()
         self.fault(action="mute_watch", user_agent="candidate-b")
@@ -131,6 +140,7 @@ class Outlive(Workers):
         self.works("b")
         self.assertLess(self.stamps("a")[-1][0], released)
 
+    @pytest.mark.timed
     def test_both_locks_of_slot_0_have_the_same_heirs(self) -> None:
         def heirs_of(name: str) -> set[str]:
             notes = self.lease(name)["metadata"].get("annotations", {})
@@ -143,6 +153,7 @@ class Outlive(Workers):
         wait_for(lambda: self.lease("g")["spec"].get("holderIdentity"), "a holder")
         wait_for(lambda: len(heirs_of("g") & heirs_of("g-0")) == 2, "the same two heirs")
 
+    @pytest.mark.timed
     def test_a_slot_without_a_spare_candidate_warns_and_keeps_the_short_lease(self) -> None:
         self.put_lease("g", {})
         self.put_lease("g-0", {})
@@ -152,11 +163,13 @@ class Outlive(Workers):
         wait_for(lambda: "g-0: no other candidate promises to wait" in log.read_text(), log.read_text)
         self.assertEqual([self.lease(name)["spec"]["leaseDurationSeconds"] for name in ("g", "g-0")], [LEASE, LEASE])
 
+    @pytest.mark.timed
     def test_a_job_keeps_the_short_lease(self) -> None:
         done = self.leasehold("run", "g", *self.flags(), "--once-every=1h", "--", "true")
         self.assertEqual(done.returncode, 0)
         self.assertIn("--outlive has no effect with a job without --rerun", done.stderr)
 
+    @pytest.mark.timed
     def test_a_job_with_rerun_outlives(self) -> None:
         self.put_lease("g", {})
         for identity in "ab":
@@ -167,6 +180,7 @@ class Outlive(Workers):
         self.works("a", time.clock_gettime_ns(time.CLOCK_BOOTTIME) + (LEASE + 1) * 10**9)
 
     def test_the_lock_is_not_created(self) -> None:
+        self.use_default_times()
         run = self.spawn(LEASEHOLD, "run", "missing", "--outlive", "1m", "--outlive-key-file", self.key, "--", "true", stderr=subprocess.PIPE, text=True)
         self.assertIn("does not exist", run.stderr.readline())
         without_key = self.leasehold("run", "missing", "--outlive", "1m", "--", "true")

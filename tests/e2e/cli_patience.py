@@ -2,8 +2,11 @@
 import signal
 import time
 
+import pytest
 from e2e.cli_world import Workers
 from support.process import wait_for
+
+pytestmark = pytest.mark.timed
 
 # 15/10/2 s, the defaults, made 2.5 times shorter.
 SCALED = ("--lease-duration", "6s", "--renew-deadline", "4s", "--retry-period", "800ms")

@@ -12,7 +12,8 @@ import signal
 import subprocess
 import time
 
-from e2e.cli_world import LEASEHOLD, SHORT, STAMPER, Workers
+import pytest
+from e2e.cli_world import LEASEHOLD, STAMPER, Workers
 from support.process import is_alive, name_of, signal_all, tree_of, wait_for, whole_lines
 
 PTRACE_SEIZE, WALL = 0x4206, 0x40000000
@@ -57,6 +58,7 @@ class Pause(Workers):
         """The stamps of several processes need not be in order."""
         return int(max(self.stamps(identity))[0])
 
+    @pytest.mark.timed
     def test_the_worker_continues_although_the_keeper_can_open_no_file(self) -> None:
         process = self.pause("a")
         frozen_at = self.last_stamp("a")
@@ -67,6 +69,7 @@ class Pause(Workers):
         self.works("a", frozen_at)
         resource.prlimit(keeper, resource.RLIMIT_NOFILE, limits)
 
+    @pytest.mark.timed
     def test_the_same_process_continues_after_an_outage(self) -> None:
         process = self.pause("a")
         pid = self.stamps("a")[-1][1]
@@ -85,6 +88,7 @@ class Pause(Workers):
         self.assertEqual(process.wait(30), 128 + signal.SIGTERM)
         self.assertIn("the worker continues after", (self.folder / "log").read_text())
 
+    @pytest.mark.timed
     def test_the_worker_is_paused_as_late_as_is_safe(self) -> None:
         self.run_worker("a", flags=PAUSE, cwd=self.folder, stderr=subprocess.DEVNULL)
         self.works("a")
@@ -97,9 +101,10 @@ class Pause(Workers):
         self.assertGreater(worked, 2.3)
         self.assertLess(worked, 3.4)
 
+    @pytest.mark.timed
     def test_a_worker_that_cannot_be_frozen_has_its_whole_time_to_stop(self) -> None:
         log = self.folder / "log"
-        self.spawn(*NO_CGROUP, LEASEHOLD, "run", "g", "--identity", "a", *SHORT, PAUSE[0], "--", STAMPER, self.folder / "a.stamps", stderr=open(log, "w"))
+        self.spawn(*NO_CGROUP, LEASEHOLD, "run", "g", "--identity", "a", *self.times, PAUSE[0], "--", STAMPER, self.folder / "a.stamps", stderr=open(log, "w"))
         worker = self.works("a")[1]
         debugger = ctypes.CDLL(None)
         self.assertEqual(debugger.ptrace(PTRACE_SEIZE, worker, None, None), 0)  # from now on it does not act on signals
@@ -110,12 +115,13 @@ class Pause(Workers):
         self.assertIn("cannot be paused (Operation not permitted)", text)
         self.assertGreater(float(re.findall(r"([0-9.]+)s after the stop signal", text)[0]), 0.9, text)
 
+    @pytest.mark.timed
     def test_work_that_passes_from_process_to_process_is_frozen(self) -> None:
         script = self.folder / "passes-on"
         script.write_text(PASSES_ON)
         script.chmod(0o755)
         worker = ("sh", "-c", 'echo $$ >>workers; "$0" "$1" & "$0" "$1" & exec sleep 1000', script, self.folder / "a.stamps")
-        self.spawn(*NO_CGROUP, LEASEHOLD, "run", "g", "--identity", "a", *SHORT, "--events", self.folder / "a.run", "-o", "json", PAUSE[0], "--", *worker,
+        self.spawn(*NO_CGROUP, LEASEHOLD, "run", "g", "--identity", "a", *self.times, "--events", self.folder / "a.events", "-o", "json", PAUSE[0], "--", *worker,
                    cwd=self.folder, stderr=open(self.folder / "log", "w"))
         self.works("a")
 
@@ -142,6 +148,7 @@ class Pause(Workers):
         wait_for(lambda: pauses() > before or not is_alive(worker), "the pause")
         return pauses() > before
 
+    @pytest.mark.timed
     def test_the_frozen_leader_wins_against_a_standby(self) -> None:
         self.pause("a")
         self.run_worker("b", stderr=subprocess.DEVNULL)
@@ -151,6 +158,7 @@ class Pause(Workers):
         self.works("a", frozen_at)
         self.assertEqual(self.stamps("b"), [])
 
+    @pytest.mark.timed
     def test_the_frozen_leader_wins_after_a_renewal_that_was_applied_late(self) -> None:
         self.run_worker("a", flags=PAUSE, cwd=self.folder, stderr=subprocess.DEVNULL)
         self.works("a")
@@ -164,6 +172,7 @@ class Pause(Workers):
         self.works("a", frozen_at)
         self.assertEqual(self.stamps("b"), [])
 
+    @pytest.mark.timed
     def test_who_lost_the_lock_meanwhile_is_killed(self) -> None:
         self.pause("a")
         pid = self.stamps("a")[-1][1]
@@ -177,26 +186,30 @@ class Pause(Workers):
         wait_for(lambda: not os.path.exists(f"/proc/{pid}"), "the worker's end")
         self.assertFalse(self.saw_event("a", "resumed"))
 
+    @pytest.mark.timed
     def test_a_request_to_stop_kills_the_frozen_worker(self) -> None:
         process = self.pause("a")
         process.terminate()
         self.assertEqual(process.wait(30), 128 + signal.SIGKILL)
 
+    @pytest.mark.timed
     def test_nothing_frozen_is_left_behind(self) -> None:
         process = self.pause("a")
         worker = self.stamps("a")[-1][1]
         signal_all([pid for pid in tree_of(process.pid) if pid != worker], signal.SIGKILL)
         wait_for(lambda: not is_alive(worker), "the worker's end")
 
+    @pytest.mark.timed
     def test_a_pause_has_a_limit(self) -> None:
         self.pause("a", "--pause-limit", "500ms")
         wait_for(lambda: "did not answer within --pause-limit" in (self.folder / "log").read_text(), "the kill")
 
+    @pytest.mark.timed
     def test_ctrl_c_ends_a_frozen_job(self) -> None:
         pid, terminal = pty.fork()
         if pid == 0:
             worker = f"trap 'exit 3' INT; {STAMPER} {self.folder}/a.stamps"  # a program with a handler cannot act on the signal now
-            os.execve(LEASEHOLD, [LEASEHOLD, "run", "g", "--identity", "a", *SHORT, "--events", f"{self.folder}/a.run", "-o", "json", *PAUSE[:1], "--",
+            os.execve(LEASEHOLD, [LEASEHOLD, "run", "g", "--identity", "a", *self.times, "--events", f"{self.folder}/a.events", "-o", "json", *PAUSE[:1], "--",
                                   "sh", "-c", f"{worker}; true"], self.environment)
         try:
             self.works("a")
@@ -217,6 +230,7 @@ class Pause(Workers):
     def keeper_of(self, process: subprocess.Popen[bytes]) -> int:
         return next(pid for pid in tree_of(process.pid) if name_of(pid) == "keeper")
 
+    @pytest.mark.timed
     def test_a_stopped_keeper_does_not_leave_frozen_work(self) -> None:
         process = self.pause("a", "--pause-limit", "1s")
         frozen_at, worker = self.stamps("a")[-1]
@@ -224,6 +238,7 @@ class Pause(Workers):
         self.recover()
         self.assertNotEqual(self.works("a", frozen_at)[1], worker)
 
+    @pytest.mark.timed
     def test_a_start_that_comes_after_its_term_does_not_end_the_campaign(self) -> None:
         path = "/apis/coordination.k8s.io/v1/namespaces/default/leases/g"
         self.put_lease("g", {"holderIdentity": "x", "leaseDurationSeconds": 600, "renewTime": "2026-01-01T00:00:00.000000Z"})

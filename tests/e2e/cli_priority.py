@@ -4,6 +4,7 @@ from __future__ import annotations
 import subprocess
 import time
 
+import pytest
 from e2e.cli_world import Workers
 from support.process import wait_for
 
@@ -18,6 +19,7 @@ class Priority(Workers):
     def terms(self, identity: str) -> int:
         return len([event for event in self.events(identity) if event["event"] == "started_leading"])
 
+    @pytest.mark.timed
     def test_the_preferred_candidate_leads_when_it_is_there(self) -> None:
         self.work("low")
         self.works("low")
@@ -32,6 +34,7 @@ class Priority(Workers):
         self.assertEqual(self.terms("low"), 1)
         self.assert_no_overlap("low", "middle", "high")
 
+    @pytest.mark.timed
     def test_an_operator_can_send_the_leader_away(self) -> None:
         self.work("high", "--priority", "10", "--retry-period=1500ms", "--renew-interval=500ms")  # low has one retry period to take over
         self.works("high")

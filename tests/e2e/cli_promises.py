@@ -10,6 +10,7 @@ import typing
 import urllib.error
 import urllib.request
 
+import pytest
 from e2e.cli_world import LEASEHOLD, World
 from support.overlap import overlap
 from support.process import wait_for
@@ -99,15 +100,19 @@ class Promises(World):
             self.resign()
         self.next_works(lambda: is_yes("b", ask(second, path)))
 
+    @pytest.mark.timed
     def test_leader_and_resign(self) -> None:
         self.hand_over("/leader", lambda name, answer: answer[0] == 200, False)
 
+    @pytest.mark.timed
     def test_leader_and_term(self) -> None:
         self.hand_over("/leader", lambda name, answer: answer[0] == 200, True)
 
+    @pytest.mark.timed
     def test_root_and_resign(self) -> None:
         self.hand_over("/", lambda name, answer: answer[1].get("name") == name, False)
 
+    @pytest.mark.timed
     def test_status_file_and_resign(self) -> None:
         files = {name: self.folder / name for name in "ab"}
 
@@ -149,13 +154,16 @@ class Promises(World):
         self.resign()
         self.next_works(readers["b"])
 
+    @pytest.mark.timed
     def test_events_on_stdout_and_resign(self) -> None:
         self.follow_stdout()
 
+    @pytest.mark.timed
     def test_events_on_stdout_beside_probes_and_resign(self) -> None:
         """--http does not show whether a program uses it, or the events, or both."""
         self.follow_stdout("--http", "127.0.0.1:0")
 
+    @pytest.mark.timed
     def test_events_over_http_and_resign(self) -> None:
         _, first = self.served("a")
         wait_for(lambda: ask(first, "/leader?for=0")[0] == 200, "a to lead")
@@ -169,6 +177,7 @@ class Promises(World):
 
     # ---- what an answer promises ----
 
+    @pytest.mark.timed
     def test_an_answer_says_until_when_it_counts(self) -> None:
         _, port = self.served("a")
         wait_for(lambda: ask(port)[0] == 200, "a to lead")
@@ -187,6 +196,7 @@ class Promises(World):
                 OPENER.open(f"http://127.0.0.1:{port}/leader{query}", timeout=20)
             self.assertEqual(refused.exception.code, 404, query)
 
+    @pytest.mark.timed
     def test_who_keeps_asking_does_not_keep_the_lease(self) -> None:
         """The first answer after the request to resign is no, and the lease is released when the last promise is over."""
         _, first = self.served("a")
@@ -212,6 +222,7 @@ class Promises(World):
         self.assertIsNotNone(begin)
         self.assertGreater(time.clock_gettime_ns(time.CLOCK_BOOTTIME), last["until_ns"])
 
+    @pytest.mark.timed
     def test_the_examples_of_the_manual(self) -> None:
         manual = (pathlib.Path(__file__).resolve().parents[2] / "docs/kubernetes.md").read_text()
         section = manual.split("\n## A program beside a sidecar\n")[1].split("\n## ")[0]
@@ -251,11 +262,12 @@ class Promises(World):
 
     def test_beside_a_worker_the_answer_promises_nothing(self) -> None:
         port = free_port()
-        self.spawn(LEASEHOLD, "run", "g", *TIMES, "--http", f"127.0.0.1:{port}", "--", "sleep", "1000")
+        self.spawn(LEASEHOLD, "run", "g", *self.times, "--http", f"127.0.0.1:{port}", "--", "sleep", "1000")
         wait_for(lambda: ask(port)[0] == 200, "the leader")
         self.assertEqual(ask(port)[1]["valid_for_ms"], 0)
         self.assertEqual(ask(port, "/leader?for=100ms")[0], 503)
 
+    @pytest.mark.timed
     def test_a_disk_that_cannot_be_written_delays_the_release(self) -> None:
         """The file goes on to say that this candidate leads, so the lease is held as long as a reader may believe it."""
         folder: pathlib.Path = self.folder / "status"
@@ -270,11 +282,13 @@ class Promises(World):
 
     # ---- settings and restarts ----
 
+    @pytest.mark.timed
     def test_a_settings_file_cannot_break_the_promise(self) -> None:
         """confirm-stop=no is for programs that link the library, which may share this file."""
         (self.folder / "settings").write_text("confirm-stop: no\n")
         self.hand_over("/leader", lambda name, answer: answer[0] == 200, False, "--config", self.folder / "settings")
 
+    @pytest.mark.timed
     def test_the_next_sidecar_keeps_the_promises_of_a_killed_one(self) -> None:
         """With a local lock it leads at once, while the program works on the word of the killed one."""
         lock = ("--local-lock", self.folder / "lock")
@@ -304,6 +318,7 @@ class Promises(World):
         wait_for(lambda: ask(port, "/leader?for=0")[0] == 200, "b to lead")
         self.assertGreater(time.clock_gettime_ns(time.CLOCK_BOOTTIME), until_ns)
 
+    @pytest.mark.timed
     def test_a_restart_that_ends_during_its_first_write_keeps_the_promises(self) -> None:
         lock = ("--local-lock", self.folder / "lock")
         until_ns = self.killed_after_a_promise(*lock)
@@ -314,6 +329,7 @@ class Promises(World):
         process.terminate()
         self.another_leads_after(until_ns)
 
+    @pytest.mark.timed
     def test_restarts_with_a_shorter_lease_keep_the_promises(self) -> None:
         lock = ("--local-lock", self.folder / "lock")
         short = ("--lease-duration", "3s", "--renew-deadline", "1500ms", "--retry-period", "500ms", "--stop-timeout", "500ms")

@@ -127,7 +127,7 @@ class Proxies(World):
 
     def leads(self, identity):
         """A candidate gets there, follows its lock and releases it."""
-        process, events = self.candidate("g", identity, "--lease-duration=15s", "--renew-deadline=10s", "--retry-period=2s")  # time for handshakes
+        process, events = self.candidate("g", identity)
         wait_for(lambda: self.saw(events, "started_leading"), f"{identity} to lead")
         process.terminate()
         self.assertEqual(process.wait(30), 0)

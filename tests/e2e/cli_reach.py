@@ -7,9 +7,10 @@ import signal
 import subprocess
 import unittest
 
+import pytest
 from e2e.cli_pause import NO_CGROUP
 from e2e.cli_seccomp import ERRNO, forbid
-from e2e.cli_world import LEASEHOLD, SHORT, STAMPER, Workers
+from e2e.cli_world import LEASEHOLD, STAMPER, Workers
 from support.process import alone, is_alive, kill_at_one_blow, name_of, signal_all, status_of, tree_of, wait_for
 
 NO_KILL = ("setpriv", "--bounding-set=-kill")
@@ -25,7 +26,7 @@ class Reach(Workers):
         """Starts the candidate a, and waits until all processes of its worker work. Without `may_change_user` only the worker can do that."""
         self.folder.chmod(0o777)
         with open(self.folder / "log", "w") as log:
-            process = self.spawn(*prefix, *NO_KILL, LEASEHOLD, "run", "g", "--identity=a", "--user-agent=cut-off", *SHORT, "--drain-timeout=1s", *flags,
+            process = self.spawn(*prefix, *NO_KILL, LEASEHOLD, "run", "g", "--identity=a", "--user-agent=cut-off", *self.times, "--drain-timeout=1s", *flags,
                                  "--", STAMPER, self.folder / "a.stamps", "--setuid", USER, *behaviour, stderr=log,
                                  preexec_fn=None if may_change_user else forbid("setresuid", action=ERRNO | errno.EPERM))
         self.addCleanup(lambda: process.poll() is None and kill_at_one_blow(process.pid))
@@ -66,6 +67,7 @@ class Reach(Workers):
 
     # ---- with SETUID ----
 
+    @pytest.mark.timed
     def test_the_worker_is_dead_before_the_next_one_starts(self) -> None:
         process = self.start(*STUBBORN)
         self.assert_fails_over_safely()
@@ -106,6 +108,7 @@ class Reach(Workers):
 
     # ---- without it ----
 
+    @pytest.mark.timed
     def test_the_container_ends_before_the_next_worker_starts(self) -> None:
         process = self.start(*STUBBORN, prefix=(*alone(), *NO_CGROUP), may_change_user=False)
         self.await_log("exits to kill it with the container")
@@ -113,6 +116,7 @@ class Reach(Workers):
         self.assertEqual(process.wait(30), 125)
         self.assertNotIn("killed the worker", self.log())
 
+    @pytest.mark.timed
     def test_a_survivor_keeps_the_lease_until_it_ends(self) -> None:
         process = self.start(*STUBBORN, may_change_user=False)
         self.await_log("renews the lease while it lives")
@@ -127,8 +131,9 @@ class Reach(Workers):
         process.wait(30)
         self.assertEqual(self.log().count(REFUSAL), 1)
 
+    @pytest.mark.timed
     def test_the_lease_of_a_survivor_is_renewed_after_each_outage(self) -> None:
-        self.start(*STUBBORN, flags=("--events", str(self.folder / "a.run"), "-o", "json"), may_change_user=False)
+        self.start(*STUBBORN, flags=("--events", str(self.folder / "a.events"), "-o", "json"), may_change_user=False)
         for outage in (1, 2):
             self.cut_off()
             wait_for(lambda count=outage: [event["event"] for event in self.events("a")].count("stop_work") >= count, "the end of the term")

@@ -74,6 +74,7 @@ class Reference(Workers):
             self.assertEqual(keys - set(re.findall(r"`(\w+)`", section)), set(), line)
 
     def test_the_default_renew_interval_of_run(self):
+        self.use_default_times()
         text = " ".join(self.leasehold("run", "--help").stdout.split())
         seconds = int(re.search(r"--renew-interval DURATION [^\]]* usually (\d+)s\]", text)[1])
         self.assertIn(f"gets {60 // seconds} requests a minute", self.leasehold("run", "g", "-v", "--", "true").stderr)

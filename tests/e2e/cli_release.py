@@ -11,6 +11,7 @@ import subprocess
 import time
 from typing import Any
 
+import pytest
 from e2e.cli_world import BUILD, LEASEHOLD, STAMPER, Workers, cpu_seconds
 from support.process import is_alive, kill_at_one_blow, tree_of, wait_for
 
@@ -51,7 +52,7 @@ class Release(Workers):
 
     def stand(self, identity: str, *flags: object, group: str = "g", command: tuple[object, ...] = (), prefix: tuple[object, ...] = ()) -> Any:
         """A `run` whose worker stamps IDENTITY.stamps. It knows the leader when this returns, or is one itself."""
-        events = self.folder / f"{identity}.run"
+        events = self.folder / f"{identity}.events"
         process = self.spawn(*prefix, LEASEHOLD, "run", group, "--identity", identity, "--user-agent", f"candidate-{identity}", *LONG, "--events",
                              events, "-o", "json", *flags, "--", *(command or (STAMPER, self.folder / f"{identity}.stamps")),
                              stderr=open(self.folder / f"{identity}.log", "w"))
@@ -87,7 +88,7 @@ class Release(Workers):
 
     def forget(self, identity: str) -> None:
         """So that the next candidate of this name begins with new files."""
-        for name in (f"{identity}.run", f"{identity}.stamps"):
+        for name in (f"{identity}.events", f"{identity}.stamps"):
             (self.folder / name).unlink()
 
     # ---- the record ----
@@ -134,6 +135,7 @@ class Release(Workers):
         self.assertEqual(releaser.wait(20), 0)
         return began_ns - died_ns
 
+    @pytest.mark.timed
     def test_the_next_candidate_leads_within_a_second(self) -> None:
         for lock in LOCKS:
             took: list[int] = []
@@ -158,6 +160,7 @@ class Release(Workers):
         # The elector lives a moment longer than the first process, and can release the lease itself.
         wait_for(lambda: re.search("its lease is released|nothing to release: (b|nobody) holds g", self.said()), "the line about the release")
 
+    @pytest.mark.timed
     def test_it_follows_one_candidate_after_the_other_and_costs_nothing(self) -> None:
         releaser = self.keep(DECLARED)
         for identity in ("a", "b", "c"):
@@ -192,6 +195,7 @@ class Release(Workers):
         program.kill()
         self.works("b")
 
+    @pytest.mark.timed
     def test_term_comes_before_the_candidate_dies(self) -> None:
         """As when the grace period of a Pod runs out. Without that, TERM ends it soon."""
         releaser = self.keep(DECLARED)
@@ -271,6 +275,7 @@ class Release(Workers):
         for line, part in zip(result.stderr.splitlines(), words, strict=True):
             self.assertIn(part, line)
 
+    @pytest.mark.timed
     def test_a_holder_that_is_declared_dead(self) -> None:
         """No file of it is needed, as after the loss of its machine."""
         for lock in LOCKS:
@@ -392,6 +397,7 @@ class Release(Workers):
             self.assertEqual(self.object(lock), before)
             self.forget("a")
 
+    @pytest.mark.timed
     def test_nothing_when_another_process_takes_the_lock_meanwhile(self) -> None:
         """Between the read and the write of the release."""
         for lock in reversed(LOCKS):

@@ -2,7 +2,9 @@
 import json
 import subprocess
 
-from e2e.cli_world import LEASEHOLD, World, read_events
+import pytest
+from e2e.cli_world import LEASEHOLD, LONG_FOR_CONFIGMAP, LONG_FOR_RESIGN, World
+from support.candidate import json_lines
 from support.process import wait_for
 
 # What both kinds of lock take.
@@ -13,12 +15,13 @@ class Resign(World):
     def setUp(self):
         super().setUp()
         self.start_dev()
+        self.times = SETTINGS if self.is_timed else LONG_FOR_CONFIGMAP
 
-    def stand(self, lock, group, identity, settings=SETTINGS):
+    def stand(self, lock, group, identity, settings=()):
         path = self.folder / f"{lock}-{group}-{identity}.events"
-        process = self.spawn(LEASEHOLD, "run", group, "--lock", lock, "--identity", identity, *settings, "--events", path, "-o", "json", "--",
+        process = self.spawn(LEASEHOLD, "run", group, "--lock", lock, "--identity", identity, *(settings or self.times), "--events", path, "-o", "json", "--",
                              "sleep", "1000", stderr=subprocess.DEVNULL)
-        return process, lambda: [e["event"] for e in read_events(path)]
+        return process, lambda: [e["event"] for e in json_lines(path)]
 
     KEYS = {"lease": "leasehold.dev/handover", "configmap": "leasehold.ask.g"}
     PATHS = {"lease": "/apis/coordination.k8s.io/v1/namespaces/default/leases/g", "configmap": "/api/v1/namespaces/default/configmaps/leaders"}
@@ -49,6 +52,7 @@ class Resign(World):
         wait_for(lambda: all(len(e()) > 0 for e in events.values()), "all three")
         return events
 
+    @pytest.mark.timed
     def test_resign(self):
         for lock in ("lease", "configmap"):
             events = self.three(lock, "g")
@@ -62,6 +66,7 @@ class Resign(World):
             told = [word for word in events[before]() if word in ("started_leading", "stop_work", "stopped_leading")]
             self.assertEqual(told, ["started_leading", "stop_work", "stopped_leading"])
 
+    @pytest.mark.timed
     def test_transfer(self):
         for lock in ("lease", "configmap"):
             self.three(lock, "g")
@@ -69,6 +74,7 @@ class Resign(World):
                 result = self.leasehold("transfer", "g", "--lock", lock, "--to", wanted)
                 self.assertEqual((result.returncode, result.stdout, result.stderr), (0, wanted + "\n", ""))
 
+    @pytest.mark.timed
     def test_a_young_term_need_not_be_renewed_first(self):
         """Its token is not in the record yet. In the ConfigMap, another group writes the object meanwhile."""
         slow = ("--lease-duration", "10m", "--retry-period", "1s")
@@ -94,6 +100,7 @@ class Resign(World):
         self.assertEqual((result.returncode, result.stdout), (0, "only\n"))
         self.assertIn("no candidate has acquired it yet; if there is no other, only leads again", result.stderr)
 
+    @pytest.mark.timed
     def test_a_transfer_to_nobody_leaves_the_leader_alone(self):
         for lock in ("lease", "configmap"):
             events = self.three(lock, "g")
@@ -110,7 +117,7 @@ class Resign(World):
     def test_who_leads_another_of_its_groups_declines(self):
         """--one-of: it would not take this one, so its leader is left alone."""
         for identity in "ab":
-            self.spawn(LEASEHOLD, "run", "--one-of", "g,h", "--identity", identity, *SETTINGS, "--", "sleep", "1000", stderr=subprocess.DEVNULL)
+            self.spawn(LEASEHOLD, "run", "--one-of", "g,h", "--identity", identity, *self.times, "--", "sleep", "1000", stderr=subprocess.DEVNULL)
         wait_for(lambda: self.leader("lease", "g") and self.leader("lease", "h"), "two leaders")
         leaders = self.leader("lease", "g"), self.leader("lease", "h")
         wait_for(lambda: self.token("lease"), "a renewal")
@@ -119,6 +126,7 @@ class Resign(World):
         self.assertIn(f"{leaders[1]} does not campaign for g at present", result.stderr)
         self.assertEqual((self.leader("lease", "g"), self.leader("lease", "h")), leaders)
 
+    @pytest.mark.timed
     def test_an_unanswered_offer_does_not_mislead_the_next_one(self):
         """As a `transfer` leaves it that was killed: to b, who answers it, while c is meant."""
         for lock in ("lease", "configmap"):
@@ -132,6 +140,7 @@ class Resign(World):
             self.assertEqual((result.returncode, self.leader(lock, "g")), (1, "a"), result.stderr)
             self.assertEqual(self.leasehold("transfer", "g", "--lock", lock, "--to", "c").stdout, "c\n")
 
+    @pytest.mark.timed
     def test_a_running_pod_counts_where_nobody_answers(self):
         """Older candidates know requests and no offers. Here none is behind the Pod, and another candidate takes the lock."""
         self.three("lease", "g")
@@ -148,6 +157,7 @@ class Resign(World):
 
     def test_resign_right_after_a_transfer(self):
         """Who made way for the one that was named has done so once it leads."""
+        self.times = LONG_FOR_RESIGN
         for lock in ("lease", "configmap"):
             self.three(lock, "g")
             wanted = next(identity for identity in "abc" if identity != self.leader(lock, "g"))
@@ -185,6 +195,7 @@ class Resign(World):
         self.assertIn("not a Leasehold", result.stderr)
         self.assertNotIn("annotations", self.lease("foreign")["metadata"])
 
+    @pytest.mark.timed
     def test_who_died_long_ago_leads_no_more(self):
         self.put_lease("g", {"holderIdentity": "x", "leaseDurationSeconds": 5, "renewTime": "2020-01-01T00:00:00.000000Z"})
         patient = self.spawn(LEASEHOLD, "resign", "g", stderr=subprocess.DEVNULL)

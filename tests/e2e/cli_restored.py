@@ -3,7 +3,7 @@ import json
 import pathlib
 import re
 
-from e2e.cli_world import SHORT, World
+from e2e.cli_world import World
 
 DEPLOY = pathlib.Path(__file__).resolve().parents[2] / "deploy"
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/default/leases"
@@ -24,7 +24,7 @@ class Restored(World):
     def test_an_empty_lease_gets_an_author(self) -> None:
         self.put_lease("g", {})
         self.assertIn("does not say who wrote Lease g", self.says("doctor", "g"))
-        self.assertNotIn("who wrote", self.says("run", "g", *SHORT, "--", "true"))
+        self.assertNotIn("who wrote", self.says("run", "g", *self.times, "--", "true"))
         self.assertEqual([entry["manager"] for entry in self.lease("g")["metadata"]["managedFields"]], ["leasehold"])
         self.assertNotIn("who wrote", self.says("doctor", "g"))
 

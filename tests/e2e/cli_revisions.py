@@ -7,6 +7,7 @@ import json
 import re
 import subprocess
 
+import pytest
 from e2e.cli_world import PATIENCE, Workers
 from support.process import wait_for
 
@@ -55,6 +56,7 @@ class Revisions(Workers):
         wait_for(lambda: "has failed; the next one" in self.log("again"), "the reason in the log")
         self.assertIn("Pods of revision bad are not ready", self.leasehold("status", "g").stderr)
 
+    @pytest.mark.timed
     def test_an_old_worker_replaces_one_that_is_never_ready(self) -> None:
         self.start_proven("old", "--slots", "1")
         self.start("bad", "--revision", "bad", "--healthy-after", "200ms", "--slots", "1", *NEVER_READY)

@@ -7,7 +7,8 @@ import subprocess
 import time
 import unittest
 
-from e2e.cli_world import KEYS, LEASEHOLD, SHORT, STAMPER, Workers
+import pytest
+from e2e.cli_world import KEYS, LEASEHOLD, STAMPER, Workers
 from support.process import name_of, signal_all, tree_of, wait_for
 
 
@@ -62,7 +63,7 @@ class Run(Workers):
     def test_a_standby_says_whom_it_waits_for_if_asked(self):
         self.run_worker("a")
         self.works("a")
-        standby = self.spawn(LEASEHOLD, "run", "g", "-v", "--identity", "b", *SHORT, "--", "true", stderr=subprocess.PIPE, text=True)
+        standby = self.spawn(LEASEHOLD, "run", "g", "-v", "--identity", "b", *self.times, "--", "true", stderr=subprocess.PIPE, text=True)
         wait_for(lambda: "a leads" in standby.stderr.readline(), "a line about a")
 
     def test_standby_told_to_stop_ends_with_0(self):
@@ -88,13 +89,13 @@ class Run(Workers):
 
     def test_handover_drains_while_the_lease_is_kept(self):
         drains = "trap 'sleep 1; echo drained >>$1; exit 0' TERM; echo up >>$1; while :; do sleep 0.05; done"
-        first = self.run_worker("a", "sh", "-c", drains, "sh", self.folder / "a.log")
-        wait_for(lambda: (self.folder / "a.log").exists(), "a's worker")
+        first = self.run_worker("a", "sh", "-c", drains, "sh", self.folder / "a.said")
+        wait_for(lambda: (self.folder / "a.said").exists(), "a's worker")
         self.run_worker("b")
         wait_for(lambda: self.events("b"), "b to stand")
         first.terminate()
         self.assertEqual(first.wait(30), 0)
-        self.assertEqual((self.folder / "a.log").read_text(), "up\ndrained\n")
+        self.assertEqual((self.folder / "a.said").read_text(), "up\ndrained\n")
         self.works("b")
         stopped = next(e for e in self.events("a") if e["event"] == "stopped_leading")
         started = wait_for(lambda: self.saw(lambda: self.events("b"), "started_leading"), "b's event")  # the worker can be faster
@@ -105,16 +106,17 @@ class Run(Workers):
     def test_the_environment_cannot_release_under_a_draining_worker(self):
         self.environment["LEASEHOLD_CONFIRM_STOP"] = "no"
         drains = "trap 'sleep 1; date +%s%N >>$1; exit 0' TERM; echo up >>$1; while :; do sleep 0.05; done"
-        first = self.run_worker("a", "sh", "-c", drains, "sh", self.folder / "a.log")
-        wait_for(lambda: (self.folder / "a.log").exists(), "a's worker")
-        self.run_worker("b", "sh", "-c", "date +%s%N >$0; exec sleep 60", self.folder / "b.log")
+        first = self.run_worker("a", "sh", "-c", drains, "sh", self.folder / "a.said")
+        wait_for(lambda: (self.folder / "a.said").exists(), "a's worker")
+        self.run_worker("b", "sh", "-c", "date +%s%N >$0; exec sleep 60", self.folder / "b.said")
         wait_for(lambda: self.events("b"), "b to stand")
         first.terminate()
         self.assertEqual(first.wait(30), 0)
-        wait_for(lambda: (self.folder / "b.log").exists() and (self.folder / "b.log").read_text(), "b's worker")
-        drained = int((self.folder / "a.log").read_text().split()[1])
-        self.assertGreater(int((self.folder / "b.log").read_text()), drained, "two workers at once")
+        wait_for(lambda: (self.folder / "b.said").exists() and (self.folder / "b.said").read_text(), "b's worker")
+        drained = int((self.folder / "a.said").read_text().split()[1])
+        self.assertGreater(int((self.folder / "b.said").read_text()), drained, "two workers at once")
 
+    @pytest.mark.timed
     def test_term_lost_before_its_work_was_started(self):
         """The keeper sleeps through the time in which it may start the work, then the lock is lost; it wakes before that, and after."""
         for wakes_before in (True, False):
@@ -137,6 +139,7 @@ class Run(Workers):
             self.request("DELETE", f"/leasehold/faults/{rule}")
             self.works(identity)
 
+    @pytest.mark.timed
     def test_keeper_stopped_on_standby(self):
         """It cannot start the work it is asked for: it and the election are started anew, and the lock does not stay without work."""
         first = self.run_worker("a")
@@ -157,6 +160,7 @@ class Run(Workers):
         process.terminate()
         self.assertEqual(process.wait(30), 128 + 9)
 
+    @pytest.mark.timed
     def test_kill_of_the_whole_tree_costs_a_lease(self):
         first = self.run_worker("a")
         self.works("a")
@@ -166,6 +170,7 @@ class Run(Workers):
         self.works("b")
         self.assert_no_overlap("a", "b")
 
+    @pytest.mark.timed
     def test_freeze_of_the_whole_tree(self):
         first = self.run_worker("a")
         self.works("a")
@@ -181,6 +186,7 @@ class Run(Workers):
         self.assert_no_overlap("b")
         self.assertLess(max(s[0] for s in self.stamps("a")), at)
 
+    @pytest.mark.timed
     def test_api_that_answers_no_more(self):
         self.run_worker("a")
         self.works("a")
@@ -195,6 +201,7 @@ class Run(Workers):
         self.assertEqual(tokens, sorted(set(tokens)))
         self.assertEqual(len(tokens), 2)
 
+    @pytest.mark.timed
     def test_refused_renewals_stop_the_worker(self):
         self.run_worker("a", flags=["--user-agent", "candidate-a"])
         self.works("a")
@@ -229,6 +236,7 @@ class Run(Workers):
         self.assertFalse([e for e in self.events("a") if e["event"] == "stop_work"])
         self.assert_no_overlap("a", "b")
 
+    @pytest.mark.timed
     def test_lock_that_may_not_be_created_again(self):
         """Many Roles do not allow it. Then the worker is killed, and another candidate leads after a lease."""
         self.run_worker("a", flags=["--user-agent", "candidate-a"])
@@ -241,6 +249,7 @@ class Run(Workers):
         self.works("b")
         self.assert_no_overlap("a", "b")
 
+    @pytest.mark.timed
     def test_once_ends_with_75_after_a_loss(self):
         process = self.run_worker("a", flags=["--once", "--user-agent", "candidate-a"])
         self.works("a")

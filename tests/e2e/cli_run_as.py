@@ -9,7 +9,8 @@ import select
 import signal
 import unittest
 
-from e2e.cli_world import LEASEHOLD, PATIENCE, SHORT, STAMPER, Workers
+import pytest
+from e2e.cli_world import LEASEHOLD, PATIENCE, STAMPER, Workers
 from support.process import is_alive, name_of, signal_all, tree_of, wait_for
 
 ROOT = os.getuid() == 0
@@ -86,6 +87,7 @@ class RunAs(Workers):
         self.assertEqual(own.stdout, "secret1\n")  # a worker of our own user may call `leasehold status`
 
     @unittest.skipUnless(ROOT, "only root may change the user")
+    @pytest.mark.timed
     def test_the_check_runs_as_the_worker_does(self) -> None:
         """So a script that the worker can change gets no more rights. --check-as names another user."""
         for identity, flags, expected in (("a", (), "nobody"), ("b", ("--check-as", "daemon"), "daemon"), ("c", ("--check-as", "root"), "root")):
@@ -166,5 +168,5 @@ class RunAs(Workers):
         prefix = ("setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups") if ROOT else ()
         user = f"{NOBODY.pw_uid}:{NOBODY.pw_gid}" if ROOT else f"{os.getuid()}:{os.getgid()}"
         self.kubeconfig.chmod(0o644)
-        process = self.spawn(*prefix, LEASEHOLD, "run", "g", *SHORT, "--run-as", user, "--", "sh", "-c", "exit 5")
+        process = self.spawn(*prefix, LEASEHOLD, "run", "g", *self.times, "--run-as", user, "--", "sh", "-c", "exit 5")
         self.assertEqual(process.wait(30), 5)

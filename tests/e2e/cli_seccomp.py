@@ -9,8 +9,9 @@ import resource
 import struct
 from collections.abc import Callable
 
+import pytest
 from e2e.cli_pause import NO_CGROUP
-from e2e.cli_world import LEASEHOLD, SHORT, STAMPER, Workers
+from e2e.cli_world import LEASEHOLD, STAMPER, Workers
 from support.process import wait_for
 
 ALLOW, KILL_PROCESS, ERRNO = 0x7FFF0000, 0x80000000, 0x50000
@@ -96,16 +97,18 @@ class Seccomp(Workers):
     def outage_logs(self, calls: str, words: str) -> None:
         log = self.folder / "log"
         with log.open("w") as stderr:
-            self.spawn(*NO_CGROUP, LEASEHOLD, "run", "g", *SHORT, "--on-outage=pause", "--", STAMPER, self.folder / "a.stamps", stderr=stderr,
+            self.spawn(*NO_CGROUP, LEASEHOLD, "run", "g", *self.times, "--on-outage=pause", "--", STAMPER, self.folder / "a.stamps", stderr=stderr,
                        preexec_fn=forbid(calls))
         self.works("a")
         self.fault(action="refuse", code=503, resource="leases")
         wait_for(lambda: "paused" in log.read_text() or "keeper" in log.read_text(), "the end of the term")
         self.assertIn(words, log.read_text())
 
+    @pytest.mark.timed
     def test_without_ptrace_the_worker_is_stopped(self) -> None:
         self.outage_logs(DEBUG, "cannot be paused (Operation not permitted)")
 
+    @pytest.mark.timed
     def test_an_allowed_call_is_still_used(self) -> None:
         self.outage_logs(CHOWN, "paused the worker")
 

@@ -7,12 +7,10 @@ import subprocess
 import time
 import urllib.request
 
-from e2e.cli_world import LEASEHOLD, SHORT, Workers
+import pytest
+from e2e.cli_world import LEASEHOLD, LONG_FOR_CONFIGMAP, LONG_FOR_RESIGN, Workers
 from support.overlap import most_at_once
 from support.process import kill_at_one_blow, wait_for
-
-# A lease that nobody here waits out.
-LONG = ("--lease-duration", "200s", "--renew-deadline", "100s", "--renew-interval", "1s", "--retry-period", "1s")
 
 
 class Slots(Workers):
@@ -20,7 +18,7 @@ class Slots(Workers):
         """A worker that holds a lock file for its slot, and complains if another one has it."""
         script = (f'exec 9>{self.folder}/slot-$LEASEHOLD_SLOT; flock -n 9 || touch {self.folder}/overlap; '
                   f'echo "$LEASEHOLD_GROUP $LEASEHOLD_SLOT" >>{self.folder}/{identity}.slots; exec sleep 1000')
-        process: subprocess.Popen[bytes] = self.spawn(LEASEHOLD, "run", "web", "--slots", str(slots), "--identity", identity, *SHORT, *flags, "--",
+        process: subprocess.Popen[bytes] = self.spawn(LEASEHOLD, "run", "web", "--slots", str(slots), "--identity", identity, *self.times, *flags, "--",
                                                       "sh", "-c", script, stderr=subprocess.DEVNULL)
         return process
 
@@ -61,7 +59,7 @@ class Slots(Workers):
         self.share(10, 10)
 
     def test_ten_candidates_hundred_slots(self) -> None:
-        self.share(10, 100, "--lease-duration", "10s", "--renew-deadline", "6s", "--retry-period", "1s", lock="configmap")
+        self.share(10, 100, *LONG_FOR_CONFIGMAP, lock="configmap")
 
     def test_more_slots_move_no_worker(self) -> None:
         """As in a roll-out: candidates with the new number arrive while the old ones still work."""
@@ -88,7 +86,7 @@ class Slots(Workers):
         self.assertIn(f'leasehold_leader_known{{name="{other}"}} 0\n', text)
 
     def test_as_many_slots_as_allowed_with_http(self) -> None:
-        self.work("a", 1000, "--http", "127.0.0.1:0", "--lock", "configmap", "--lease-duration", "10s", "--renew-deadline", "6s", "--retry-period", "1s")
+        self.work("a", 1000, "--http", "127.0.0.1:0", "--lock", "configmap", *LONG_FOR_CONFIGMAP)
         wait_for(lambda: self.slots_of("a"), "the worker")
 
     def test_bad_input(self) -> None:
@@ -147,7 +145,7 @@ class RollOuts(Workers):
         self.roll(2, 0)
 
     def test_from_plain_to_two_slots_in_a_configmap(self) -> None:
-        self.roll(0, 2, "--lock", "configmap", "--lease-duration", "10s", "--renew-deadline", "6s", "--retry-period", "1s")
+        self.roll(0, 2, "--lock", "configmap", *LONG_FOR_CONFIGMAP)
 
     def test_fewer_slots(self) -> None:
         self.roll(3, 1)
@@ -161,10 +159,10 @@ class RollOuts(Workers):
     def test_the_next_owner_of_slot_0_follows_at_once(self) -> None:
         """After each planned end, also of the lock without a number, and after a crash with `release` or with the local lock."""
         lock = self.folder / "local.lock"
-        flags = (*LONG, "--local-lock", lock)
+        flags = (*LONG_FOR_RESIGN, "--local-lock", lock)
         process = self.begin("a", 1, *flags)
         self.works("a")
-        self.begin("b", 1, *LONG)
+        self.begin("b", 1, *LONG_FOR_RESIGN)
         self.assertEqual(self.holders(), ["a", "a"])
         for group, following in (("web-0", "b"), ("web", "a")):
             self.assertEqual(self.leasehold("resign", group).stdout, f"{following}\n")
@@ -174,7 +172,8 @@ class RollOuts(Workers):
         process.wait()
         process = self.begin("c", 1, *flags)
         self.works("c")
-        time.sleep(1.5)  # a renewal, with which the token comes into the record
+        for name in ("web", "web-0"):
+            wait_for(lambda name=name: "token" in json.loads(self.lease(name)["metadata"]["annotations"]["leasehold.dev/term"]), "the first renewal")
         kill_at_one_blow(process.pid)
         process.wait()
         done = self.leasehold("release", "web-0", "web-1", "--local-lock", lock, "--children-hold-lock")
@@ -182,6 +181,7 @@ class RollOuts(Workers):
         self.works("b", time.clock_gettime_ns(time.CLOCK_BOOTTIME))
         self.assertEqual(self.most_at_once(), 1)
 
+    @pytest.mark.timed
     def test_frozen_work_continues_when_both_locks_are_renewed(self) -> None:
         self.begin("a", 1, "--on-outage=pause")
         pid = self.works("a")[1]
@@ -194,6 +194,7 @@ class RollOuts(Workers):
             self.assertEqual(self.works("a", time.clock_gettime_ns(time.CLOCK_BOOTTIME))[1], pid)
             self.assertGreater(self.stamps("a")[-1][0], since)
 
+    @pytest.mark.timed
     def test_the_loss_of_either_lock_ends_the_work(self) -> None:
         for name in ("web", "web-0"):
             process = self.begin(name, 1, "--once")
@@ -217,6 +218,7 @@ class RollOuts(Workers):
                 process.wait()
             self.request("DELETE", "/leasehold/faults")
 
+    @pytest.mark.timed
     def test_a_plain_candidate_takes_the_place_of_slot_0(self) -> None:
         plain = self.begin("plain", 0)
         self.works("plain")

@@ -4,8 +4,11 @@ from __future__ import annotations
 import subprocess
 import time
 
+import pytest
 from e2e.cli_world import LEASEHOLD, STAMPER, Workers
 from support.process import is_alive, wait_for
+
+pytestmark = pytest.mark.timed
 
 WITH_CLOCK = ("unshare", "--map-root-user", "--mount", "sh", "-c", 'mount --bind "$0" /sys/class && exec "$@"')
 

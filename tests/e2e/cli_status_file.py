@@ -8,7 +8,8 @@ import stat
 import struct
 import subprocess
 
-from e2e.cli_world import LEASEHOLD, SHORT, World
+import pytest
+from e2e.cli_world import LEASEHOLD, LONG_FOR_RESIGN, World
 from support.process import name_of, tree_of, wait_for
 
 NOTIFY_MOVED_TO = 0x80
@@ -44,7 +45,7 @@ class StatusFile(World):
 
     def candidate_with_file(self, identity, command="candidate", group="g", more=(), **options):
         options.setdefault("stderr", subprocess.DEVNULL)
-        return self.spawn(LEASEHOLD, command, group, "--identity", identity, *SHORT, "--status-file", self.path(identity), *more,
+        return self.spawn(LEASEHOLD, command, group, "--identity", identity, *self.times, "--status-file", self.path(identity), *more,
                           stdout=subprocess.DEVNULL, **options)
 
     def run_with_file(self, identity, *flags):
@@ -63,7 +64,8 @@ class StatusFile(World):
         return wait_for(condition, f"{identity} to name {holder} in its file")
 
     def test_takeover_and_resign(self):
-        a = self.run_with_file("a", "--retry-period=1500ms", "--renew-interval=500ms")  # b has one retry period to take over
+        self.times = LONG_FOR_RESIGN
+        a = self.run_with_file("a")
         first = self.leads("a")
         self.assertEqual(set(first), KEYS)
         self.assertEqual((first["group"], first["identity"], first["namespace"], first["lock"], first["lock_name"]), ("g", "a", "default", "lease", "g"))
@@ -123,6 +125,7 @@ class StatusFile(World):
         self.assertEqual((last["state"], last["leading"], last["holder"], last["valid_until"]), ("stopped", False, None, None))
         self.assertFalse((self.folder / ".a.json.new").exists())
 
+    @pytest.mark.timed
     def test_after_a_kill_the_end_in_the_file_passes(self):
         process = self.candidate_with_file("a")
         self.leads("a")
@@ -142,7 +145,7 @@ class StatusFile(World):
         self.assertEqual(stat.S_IMODE(self.path("s").stat().st_mode), 0o644)
 
     def test_one_of_several_groups(self):
-        self.spawn(LEASEHOLD, "run", "--one-of", "x,y", "--identity", "a", *SHORT, "--status-file", self.path("a"), "--", "sleep", "1000",
+        self.spawn(LEASEHOLD, "run", "--one-of", "x,y", "--identity", "a", *self.times, "--status-file", self.path("a"), "--", "sleep", "1000",
                    stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         state = self.leads("a")
         self.assertEqual(set(state), {"group", "leading", "groups", "observed", "pid"})
@@ -153,7 +156,7 @@ class StatusFile(World):
         folder = self.folder / "goes"
         folder.mkdir()
         complaints = self.folder / "complaints"
-        process = self.spawn(LEASEHOLD, "candidate", "g", "--identity", "a", *SHORT, "--status-file", folder / "f", stdout=subprocess.DEVNULL,
+        process = self.spawn(LEASEHOLD, "candidate", "g", "--identity", "a", *self.times, "--status-file", folder / "f", stdout=subprocess.DEVNULL,
                              stderr=open(complaints, "w"))
         wait_for(lambda: (folder / "f").exists() and json.loads((folder / "f").read_text())["leading"], "the file")
         folder.rename(self.folder / "gone")  # at one blow: the file is written anew all the time

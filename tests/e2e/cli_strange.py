@@ -8,7 +8,9 @@ import subprocess
 import threading
 import time
 
-from e2e.cli_world import CPU_SHARE, LEASEHOLD, SHORT, World, cpu_seconds, kubeconfig_for, read_events
+import pytest
+from e2e.cli_world import CPU_SHARE, LEASEHOLD, World, cpu_seconds, kubeconfig_for
+from support.candidate import json_lines
 from support.process import wait_for
 
 LEASE = {
@@ -119,9 +121,9 @@ class Nonsense(World):
 
     def stand(self, kubeconfig, name, *more):
         path = self.folder / f"{name}.events"
-        process = self.spawn(LEASEHOLD, "candidate", "g", "--kubeconfig", kubeconfig, "--identity", "me", *SHORT, "--foreign-lease", "2s", "-o", "json", *more,
+        process = self.spawn(LEASEHOLD, "candidate", "g", "--kubeconfig", kubeconfig, "--identity", "me", *self.times, "--foreign-lease", "2s", "-o", "json", *more,
                              stdout=open(path, "w"), stderr=subprocess.DEVNULL)
-        return process, lambda: read_events(path)
+        return process, lambda: json_lines(path)
 
     def paths(self):
         yield ("metadata",)
@@ -145,6 +147,7 @@ class Nonsense(World):
                     self.assertEqual(len(result.stderr.strip().splitlines()), 1, (path, value, result.stderr))
                 self.assertEqual(server.puts, [])
 
+    @pytest.mark.timed
     def test_candidates_keep_what_is_not_theirs(self):
         standing = []
         for number, path in enumerate(self.paths()):
@@ -173,6 +176,7 @@ class Nonsense(World):
         for *_, process in standing:
             self.assertIn(process.wait(BUSY_S), (0, 1))
 
+    @pytest.mark.timed
     def test_watches_that_are_none(self):
         event = json.dumps({"type": "MODIFIED", "object": LEASE}).encode() + b"\n"
         watches = {"nothing": [], "html": [b"<html>\n"], "half": [event[:50]], "a number": [b"7\n"], "zero bytes": [b"\0" * 1000], "unknown": [b'{"type":"RAINED","object":{}}\n'],
@@ -247,6 +251,7 @@ class Commands(World):
             "status": head(b"418 I'm a teapot", b"Content-Length: 49\r\n") + b'{"kind":"Status","code":418,"message":"\\u001b[m"}',
         }
 
+    @pytest.mark.timed
     def test_status_ends_with_a_sentence(self):
         for name, raw in self.servers().items():
             kubeconfig = self.strange(raw)
@@ -270,13 +275,14 @@ class Commands(World):
             self.assertEqual((process.returncode, output), (1, ""), (name, condition, errors))
             self.assertIn("timed out", errors)
 
+    @pytest.mark.timed
     def test_watch_and_run_are_patient(self):
         standing = []
         marker = self.folder / "worked"
         for name, raw in self.servers().items():
             kubeconfig = self.strange(raw)
             standing.append((name, self.spawn(LEASEHOLD, "watch", "g", "--kubeconfig", kubeconfig, "-o", "json", stdout=subprocess.DEVNULL)))
-            standing.append((name, self.spawn(LEASEHOLD, "run", "g", "--kubeconfig", kubeconfig, *SHORT, "--", "touch", marker, stderr=subprocess.DEVNULL)))
+            standing.append((name, self.spawn(LEASEHOLD, "run", "g", "--kubeconfig", kubeconfig, *self.times, "--", "touch", marker, stderr=subprocess.DEVNULL)))
         time.sleep(8)
         before = [cpu_seconds(process.pid) for _, process in standing]
         time.sleep(4)

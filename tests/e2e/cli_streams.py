@@ -8,7 +8,8 @@ import signal
 import subprocess
 import time
 
-from e2e.cli_world import KEYS, LEASEHOLD, SHORT, World, cpu_seconds, now_utc
+import pytest
+from e2e.cli_world import KEYS, LEASEHOLD, World, cpu_seconds, now_utc
 from support.process import wait_for
 
 STEERS = "\x1b[31mred\nx\x07\u202e"
@@ -45,14 +46,14 @@ class Streams(World):
         return again
 
     def worker(self, *more, script="echo up; exec sleep 60", **options):
-        process = self.spawn(LEASEHOLD, "run", "g", "--identity", "a", *SHORT, *more, "--", "sh", "-c", script, **options)
+        process = self.spawn(LEASEHOLD, "run", "g", "--identity", "a", *self.times, *more, "--", "sh", "-c", script, **options)
         wait_for(lambda: self.holder("g") == "a", "a to lead")
         return process
 
     # ---- readers ----
 
     def test_a_candidate_that_nobody_hears_releases(self):
-        process = self.spawn(LEASEHOLD, "candidate", "g", "--identity", "a", *SHORT, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        process = self.spawn(LEASEHOLD, "candidate", "g", "--identity", "a", *self.times, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         wait_for(lambda: "term 1" in process.stdout.readline(), "a to lead")
         process.stdout.close()
         # A refused renewal is an event: the warning cannot be written, and the lock is given back once renewals work again.
@@ -81,7 +82,7 @@ class Streams(World):
         fill(write_end)
         process = self.worker("--events", f"fd:{write_end}", "-o", "json", pass_fds=[write_end])
         os.close(write_end)
-        wait_for(self.renewed_more_often_than("g", 8), "renewals for longer than a lease")
+        wait_for(self.renewed_more_often_than("g", 8), "renewals")
         os.set_blocking(read_end, False)
         while select.select([read_end], [], [], 0)[0]:
             os.read(read_end, 65536)
@@ -103,7 +104,7 @@ class Streams(World):
         fill(write_end)
         self.worker("-vv", stderr=write_end, stdout=subprocess.DEVNULL)
         os.close(write_end)
-        wait_for(self.renewed_more_often_than("g", 8), "renewals for longer than a lease")
+        wait_for(self.renewed_more_often_than("g", 8), "renewals")
 
     def full_pipe(self):
         """Both ends of a pipe that takes nothing more."""
@@ -113,11 +114,12 @@ class Streams(World):
         fill(write_end)
         return read_end, write_end
 
+    @pytest.mark.timed
     def test_term_ends_every_command_though_nobody_reads_its_output(self):
         self.put_lease("h", {"holderIdentity": "x", "leaseDurationSeconds": 600, "renewTime": now_utc()})
         self.request("POST", "/api/v1/namespaces/default/pods", {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "x", "labels": {"a": "b"}}})
         _, write_end = self.full_pipe()
-        commands = [("candidate", "g", *SHORT), ("sidecar", "s", "--http", "127.0.0.1:0", *SHORT), ("watch", "h"), ("watch",), ("status",), ("status", "h"),
+        commands = [("candidate", "g", *self.times), ("sidecar", "s", "--http", "127.0.0.1:0", *self.times), ("watch", "h"), ("watch",), ("status",), ("status", "h"),
                     ("status", "h", "-o", "json"), ("members", "h", "--selector", "a=b", "-o", "json"), ("wait", "h", "--for", "leader"), ("doctor", "h"),
                     ("completion", "bash"), ("help",), ("dev", "--listen", "127.0.0.1:0")]
         processes = [self.spawn(LEASEHOLD, *words, stdout=write_end, stderr=subprocess.DEVNULL) for words in commands]
@@ -141,9 +143,10 @@ class Streams(World):
         process.send_signal(signal.SIGQUIT)
         self.assertEqual((process.wait(30), self.holder("g")), (0, ""))
 
+    @pytest.mark.timed
     def test_a_candidate_whose_events_are_not_read_lets_others_lead(self):
         read_end, write_end = self.full_pipe()
-        process = self.spawn(LEASEHOLD, "candidate", "g", "--identity", "a", *SHORT, stdout=write_end, stderr=subprocess.PIPE, text=True)
+        process = self.spawn(LEASEHOLD, "candidate", "g", "--identity", "a", *self.times, stdout=write_end, stderr=subprocess.PIPE, text=True)
         wait_for(lambda: self.holder("g") == "a", "a to lead")
         self.assertIn("the events are not being read", process.stderr.readline())
         wait_for(lambda: self.holder("g") == "", "a to release")
@@ -218,6 +221,7 @@ class Streams(World):
                 break
         return result
 
+    @pytest.mark.timed
     def test_names_that_would_steer_the_terminal_are_spelled_out(self):
         self.put_lease("g", {"holderIdentity": STEERS, "leaseDurationSeconds": 600, "renewTime": now_utc()})
         for words in (("status",), ("status", "g"), ("status", "-o", "wide"), ("status", "-A"), ("status", "g", "-o", "name"), ("wait", "g", "--for", "leader")):
@@ -231,6 +235,7 @@ class Streams(World):
         result = self.times_out_after_reading(200, "wait", "g", "--for", "none")
         self.assertIn(STEERS_SHOWN, result.stderr)
 
+    @pytest.mark.timed
     def test_a_lease_without_end_is_not_observed_for_ever(self):
         self.put_lease("g", {"holderIdentity": "x", "leaseDurationSeconds": 2**31 - 1, "renewTime": now_utc()})
         result = self.times_out_after_reading(500, "status", "g", "--observe", "-o", "json")
@@ -255,6 +260,7 @@ class Streams(World):
         event = json.loads(self.leasehold("wait", "h", "--for", "none", "-o", "json").stdout)
         self.assertEqual((event["group"], event["holder"]), ("h", None))
 
+    @pytest.mark.timed
     def test_standing_by_costs_next_to_nothing(self):
         self.put_lease("g", {"holderIdentity": "x", "leaseDurationSeconds": 600, "renewTime": now_utc()})
         processes = [self.candidate("g", "a")[0], self.spawn(LEASEHOLD, "watch", "g", stdout=subprocess.DEVNULL)]

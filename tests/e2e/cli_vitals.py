@@ -10,11 +10,11 @@ import ssl
 import subprocess
 import unittest
 
+import pytest
 from e2e.cli_world import LEASEHOLD, Workers, strange_server
 from support.process import is_alive, wait_for
 
 PODS = "/api/v1/namespaces/default/pods"
-LONG = ("--lease-duration=120s", "--renew-deadline=80s")  # no term ends by itself on a busy machine
 LABEL = "--label-pod=role=leader"
 DEAF = ("sh", "-c", "trap '' TERM; echo >>deaf; while test ! -e end; do sleep 0.1; done")
 
@@ -39,7 +39,7 @@ def answer(handler):
 
 
 class Vitals(Workers):
-    def start(self, name, *flags, command=("sleep", "1000"), times=LONG):
+    def start(self, name, *flags, command=("sleep", "1000"), times=()):
         """The Pod has the label of an earlier container."""
         self.request("POST", PODS, {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name, "labels": {"app": "x", "role": "leader"}},
                                     "spec": {"containers": [{"name": "c", "image": "i"}]}})
@@ -132,6 +132,7 @@ class Vitals(Workers):
         self.take_over("g")
         wait_for(lambda: not is_alive(pid), "the end of the probe")
 
+    @pytest.mark.timed
     def test_a_paused_worker_loses_its_label_until_it_continues(self):
         times = ("--lease-duration=4s", "--renew-deadline=2s", "--retry-period=500ms")
         self.start("a", LABEL, "--on-outage=pause", probe("readiness", "true"), times=times)

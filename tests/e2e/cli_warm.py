@@ -7,6 +7,7 @@ import signal
 import subprocess
 import time
 
+import pytest
 from e2e.cli_world import LEASEHOLD, Workers
 from support.process import name_of, tree_of, wait_for, whole_lines
 
@@ -45,6 +46,7 @@ class Warm(Workers):
         b.wait(60)
         self.assertEqual(self.lease("g")["spec"].get("holderIdentity"), "")
 
+    @pytest.mark.timed
     def test_after_a_loss_it_prepares_itself_again(self) -> None:
         self.warm("a")
         self.works("a")
@@ -57,6 +59,7 @@ class Warm(Workers):
         self.request("DELETE", "/leasehold/faults")
         wait_for(lambda: len(self.stamps("a")) > stamps, "work in the next term")
 
+    @pytest.mark.timed
     def test_a_stopped_keeper_gives_no_turn(self) -> None:
         """On standby it is stopped, and continued after the end of a term that began meanwhile."""
         other = self.run_worker("x", stderr=subprocess.DEVNULL)
@@ -93,6 +96,7 @@ class Warm(Workers):
         """When they began."""
         return [int(event["boottime_ns"]) for event in self.events(name) if event["event"] == "started_leading"]
 
+    @pytest.mark.timed
     def test_a_turn_that_comes_too_late_leaves_the_program_prepared(self) -> None:
         """Its keeper is stopped for more than half of the renew deadline, and then the lease cannot be renewed."""
         leader, _, keeper = self.standby("--lease-duration", "14s", "--renew-deadline", "10s")
@@ -108,6 +112,7 @@ class Warm(Workers):
         self.works("a")
         self.assertEqual(self.said("a").count("prepared"), 1)
 
+    @pytest.mark.timed
     def test_no_term_begins_while_the_program_of_the_last_one_stops(self) -> None:
         """The order to stop comes right after a turn that is too late, and the program takes its time."""
         leader, _, keeper = self.standby(script='trap "" TERM; echo prepared >>{folder}/{name}.said; while :; do sleep 1; done')
@@ -121,6 +126,7 @@ class Warm(Workers):
         wait_for(lambda: self.said("a").count("prepared") == 2, "the next start")
         self.assertLessEqual(len(self.terms("a")), 2)
 
+    @pytest.mark.timed
     def test_a_keeper_that_stays_stopped_is_replaced(self) -> None:
         leader, _, keeper = self.standby()
         os.kill(keeper, signal.SIGSTOP)

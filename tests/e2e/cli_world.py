@@ -10,13 +10,19 @@ import threading
 import unittest
 
 from support import BUILD
+from support.candidate import Candidate, json_lines, run_command
 from support.overlap import overlapping, stretches_of
-from support.process import alone, end, stat_of, wait_for
+from support.process import alone, end, stat_of, wait_for, whole_lines
 from support.server import DevServer
 
 LEASEHOLD = str(BUILD / "leasehold")
 STAMPER = str(BUILD / "stamper")
+LONG = ["--lease-duration", "10m", "--renew-interval", "500ms", "--retry-period", "500ms"]
 SHORT = ["--lease-duration", "4s", "--renew-deadline", "2s", "--retry-period", "500ms"]
+# A ConfigMap allows one write a second.
+LONG_FOR_CONFIGMAP = ["--lease-duration", "10m", "--renew-interval", "1s", "--retry-period", "1s"]
+# A leader that has resigned campaigns again after one retry period. With these times, the standby cannot be too slow.
+LONG_FOR_RESIGN = ["--lease-duration", "10m", "--renew-interval", "1s", "--retry-period", "2m"]
 PATIENCE = 60.0
 # Of one processor, on standby before a bad server. Sanitizers make each byte of a long answer dear; a busy loop takes all of it.
 SANITIZED = re.search(b"__[at]san_init", pathlib.Path(LEASEHOLD).read_bytes()) is not None
@@ -34,13 +40,29 @@ def now_utc():
 
 
 class World(unittest.TestCase):
-    """A folder, and processes that end with the test."""
+    """A folder, and processes that end with the test.
+
+    `times` are the options for its candidates. Their lease outlasts the test, and so does the lease of a command that gets no options.
+    Only a test with the marker `timed` gets a short lease in `times`, and the default lease in other commands.
+    """
+
+    is_timed = False  # conftest.py sets it
 
     def setUp(self):
         scratch = tempfile.TemporaryDirectory(prefix="leasehold-test-")
         self.addCleanup(scratch.cleanup)
         self.folder = pathlib.Path(scratch.name)
         self.environment = clean_environment(HOME=str(self.folder))
+        self.times = SHORT if self.is_timed else LONG
+        if not self.is_timed:
+            self.environment["LEASEHOLD_LEASE_DURATION"] = "10m"
+
+    def times_as_variables(self):
+        return {"LEASEHOLD_" + name[2:].replace("-", "_").upper(): value for name, value in zip(self.times[::2], self.times[1::2])}
+
+    def use_default_times(self):
+        """For a test of what commands say about their default durations."""
+        self.environment.pop("LEASEHOLD_LEASE_DURATION", None)
 
     def spawn(self, *arguments, **options):
         options.setdefault("env", self.environment)
@@ -50,6 +72,12 @@ class World(unittest.TestCase):
         return process
 
     end = staticmethod(end)
+
+    def start_candidate(self, name, command, **options):
+        """Its output goes to that of the test, unless the options say otherwise."""
+        candidate = Candidate(name, self.folder, command, **{"env": self.environment, "stdout": None, "stderr": None, **options})
+        self.addCleanup(candidate.close)
+        return candidate
 
     def leasehold(self, *arguments, timeout=PATIENCE, **options):
         """Runs to the end; the result has returncode, stdout, stderr."""
@@ -85,9 +113,11 @@ class World(unittest.TestCase):
 
     def candidate(self, group, identity, *more):
         """A candidate that prints JSON lines into a file; returns the process and a function that gives its events so far."""
-        path = self.folder / f"{identity}.events"
-        process = self.spawn(LEASEHOLD, "candidate", group, "--identity", identity, *SHORT, "-o", "json", *more, stdout=open(path, "w"), stderr=subprocess.PIPE)
-        return process, lambda: read_events(path)
+        brief_stop = () if self.is_timed else ("--stop-timeout", "500ms")  # it waits so long for its reader before it releases
+        command = (LEASEHOLD, "candidate", group, "--identity", identity, *self.times, *brief_stop, "-o", "json", *more)
+        with open(self.folder / f"{identity}.events", "w") as events:
+            candidate = self.start_candidate(identity, command, stdout=events, stderr=subprocess.PIPE)
+        return candidate.process, candidate.events
 
     def saw(self, events, name, **fields):
         return next((e for e in events() if e["event"] == name and all(e.get(k) == v for k, v in fields.items())), None)
@@ -99,11 +129,6 @@ class World(unittest.TestCase):
         return wait_for(find, lambda: f"a warning that says {words} in {events()}")
 
 
-def read_events(path):
-    lines = pathlib.Path(path).read_text().split("\n")[:-1] if pathlib.Path(path).exists() else []
-    return [json.loads(line) for line in lines]
-
-
 class Workers(World):
     """`leasehold run` with workers that stamp a file while they live."""
 
@@ -113,17 +138,14 @@ class Workers(World):
 
     def run_worker(self, identity, *command, flags=(), group="g", **options):
         command = command or (STAMPER, self.folder / f"{identity}.stamps")
-        return self.spawn(LEASEHOLD, "run", group, "--identity", identity, *SHORT, "--events", self.folder / f"{identity}.run", "-o", "json", *flags, "--",
-                          *command, **options)
+        return self.start_candidate(identity, run_command(LEASEHOLD, group, identity, self.folder, *self.times, *flags, worker=command), **options).process
 
     def events(self, identity):
-        return read_events(self.folder / f"{identity}.run")
+        return json_lines(self.folder / f"{identity}.events")
 
     def stamps(self, identity):
         """[(boottime_ns, pid)] of a worker's file."""
-        path = self.folder / f"{identity}.stamps"
-        lines = path.read_text().split("\n")[:-1] if path.exists() else []
-        return [(int(line.split()[0]), int(line.split()[1])) for line in lines]
+        return [(int(line.split()[0]), int(line.split()[1])) for line in whole_lines(self.folder / f"{identity}.stamps")]
 
     def works(self, identity, after_ns=0):
         return wait_for(lambda: next((s for s in self.stamps(identity) if s[0] > after_ns), None), f"{identity}'s worker")

@@ -1,4 +1,4 @@
-"""Options of pytest for the end-to-end tests."""
+"""Options of pytest for the end-to-end tests, and the effect of the marker `timed`."""
 from __future__ import annotations
 
 import pytest
@@ -9,6 +9,13 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--real", action="store_true", help="copies.py: use kube-apiserver and etcd of tests/interop")
     parser.addoption("--rounds", type=int, default=6, help="copies.py: faults in each test")
     parser.addoption("--seed", type=int, default=1, help="copies.py: seed of the faults")
+
+
+@pytest.fixture(autouse=True)
+def choose_times(request: pytest.FixtureRequest) -> None:
+    """Runs before World.setUp()."""
+    if request.instance is not None:
+        request.instance.is_timed = request.node.get_closest_marker("timed") is not None
 
 
 def pytest_sessionfinish(session: pytest.Session) -> None:

@@ -16,6 +16,8 @@ from e2e.cli_world import LEASEHOLD, STAMPER, World
 from support.overlap import overlapping, stretches_of
 from support.process import signal_all, tree_of, wait_for
 
+pytestmark = pytest.mark.timed
+
 LEASE_S = 4
 SETTINGS = ("--lease-duration", f"{LEASE_S}s", "--renew-deadline", "2500ms", "--retry-period", "500ms")
 

@@ -1,4 +1,3 @@
 foreach(part devserver devserver_clients)
-  add_test(NAME e2e/${part} COMMAND ${pytest} ${CMAKE_CURRENT_SOURCE_DIR}/${part}.py)
-  set_tests_properties(e2e/${part} PROPERTIES TIMEOUT 300 LABELS e2e)
+  e2e_test(e2e/${part} ${part}.py OPTIONS -n0)
 endforeach()

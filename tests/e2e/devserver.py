@@ -14,8 +14,9 @@ import sys
 import tempfile
 import time
 
+import pytest
 from e2e import devserver_steps as steps
-from e2e.cli_world import LEASEHOLD
+from e2e.cli_world import LEASEHOLD, PATIENCE
 from e2e.devserver_world import LEASES, WATCHES, Server, check, lease, summary
 from support.process import wait_for
 
@@ -136,6 +137,7 @@ def test_bodies():
             check(b" 201 " in s.recv(4096))
 
 
+@pytest.mark.timed
 def test_watch_from_everywhere():
     with Server() as server:
         server.call("POST", LEASES, lease("a", "1"))
@@ -161,6 +163,7 @@ def test_watch_from_everywhere():
         old.close()
 
 
+@pytest.mark.timed
 def test_watch_ends_with_a_bookmark():
     with Server() as server:
         began = time.monotonic()
@@ -183,6 +186,7 @@ def test_watch_ends_with_a_bookmark():
         w.close()
 
 
+@pytest.mark.timed
 def test_a_watcher_that_left_is_noticed_at_once():
     with Server("--enable-faults") as server:
         for how in ("fin", "rst"):
@@ -194,6 +198,7 @@ def test_a_watcher_that_left_is_noticed_at_once():
             wait_for(lambda: server.state()["watches"] == 0, "noticed", 2)
 
 
+@pytest.mark.timed
 def test_a_watcher_that_reads_nothing_grows_nothing():
     with Server("--enable-faults") as server:
         w = server.watch()
@@ -215,6 +220,7 @@ def test_a_watcher_that_reads_nothing_grows_nothing():
         print(f"{grown // 1024} MiB of bounded history")
 
 
+@pytest.mark.timed
 def test_ten_thousand_watches_leave_nothing():
     with Server("--enable-faults") as server:
         server.call("POST", LEASES, lease("a"))
@@ -314,6 +320,7 @@ def server_clock_ms():
     return time.clock_gettime_ns(CLOCK_MONOTONIC_COARSE) // 10**6
 
 
+@pytest.mark.timed
 def test_faults_on_requests():
     with Server("--enable-faults") as server:
         server.fault(action="delay", verb="update", ms=300, count=1)
@@ -350,6 +357,7 @@ def test_faults_on_requests():
         server.watch().close()
 
 
+@pytest.mark.timed
 def test_freeze_and_restart():
     with Server("--enable-faults") as server:
         put(server, "a", "1")
@@ -418,7 +426,7 @@ def test_dev_runs_a_command():
                              stdout=subprocess.PIPE, text=True)
     check(child.stdout.readline() == "up\n")
     child.terminate()
-    check(child.wait(5) == 9, child.returncode)
+    check(child.wait(PATIENCE) == 9, child.returncode)
     child.stdout.close()
 
 
@@ -427,9 +435,9 @@ def test_dev_writes_a_kubeconfig():
         path = os.path.join(folder, "config")
         with Server("--write-kubeconfig", path) as server:
             check(f"server: {server.url}\n" in open(path).read() and os.stat(path).st_mode & 0o777 == 0o600)
-            taken = subprocess.run([LEASEHOLD, "dev", "--listen", f"127.0.0.1:{server.port}"], stderr=subprocess.PIPE, text=True, timeout=10)
+            taken = subprocess.run([LEASEHOLD, "dev", "--listen", f"127.0.0.1:{server.port}"], stderr=subprocess.PIPE, text=True, timeout=PATIENCE)
             check(taken.returncode == 125 and "Address already in use" in taken.stderr)
-        done = subprocess.run([LEASEHOLD, "dev", "--write-kubeconfig", "/nonexistent/x"], stderr=subprocess.PIPE, text=True, timeout=10)
+        done = subprocess.run([LEASEHOLD, "dev", "--write-kubeconfig", "/nonexistent/x"], stderr=subprocess.PIPE, text=True, timeout=PATIENCE)
         check(done.returncode == 125 and "/nonexistent/x" in done.stderr)
 
 

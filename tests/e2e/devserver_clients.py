@@ -2,6 +2,7 @@
 import json
 import socket
 
+from e2e.cli_world import PATIENCE
 from e2e.devserver_world import LEASES, Server, Watch, check, lease, summary
 
 TABLE = "application/json;as=Table;v=v1;g=meta.k8s.io,application/json;as=Table;v=v1beta1;g=meta.k8s.io,application/json"
@@ -48,7 +49,7 @@ def test_pages():
 def test_tables_of_watches():
     with Server() as server:
         check(server.call("POST", LEASES, lease("a"))[0] == 201)
-        s = socket.create_connection(("127.0.0.1", server.port), timeout=10)
+        s = socket.create_connection(("127.0.0.1", server.port), timeout=PATIENCE)
         s.sendall(f"GET {LEASES}?watch=true HTTP/1.1\r\nHost: 127.0.0.1:{server.port}\r\nAccept: {TABLE}\r\n\r\n".encode())
         tables, plain = Watch(s), server.watch()
         for holder in ("h", "i"):
@@ -70,7 +71,7 @@ def test_an_upgrade_is_answered_as_a_plain_stream():
     """fabric8's first clients ask for a WebSocket and go on with an ordinary watch when they get 200."""
     with Server() as server:
         check(server.call("POST", LEASES, lease("a"))[0] == 201)
-        s = socket.create_connection(("127.0.0.1", server.port), timeout=10)
+        s = socket.create_connection(("127.0.0.1", server.port), timeout=PATIENCE)
         s.sendall((f"GET {LEASES}?watch=true HTTP/1.1\r\nHost: 127.0.0.1:{server.port}\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
                    "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n").encode())
         watch = Watch(s)

@@ -5,7 +5,7 @@ import os
 import pathlib
 import socket
 
-from e2e.cli_world import LEASEHOLD
+from e2e.cli_world import LEASEHOLD, PATIENCE
 from support.process import stat_of
 from support.server import DevServer
 
@@ -19,7 +19,7 @@ class Server(DevServer):
     def __init__(self, *options):
         super().__init__(LEASEHOLD, *options)
 
-    def send(self, method, path, headers=None, body=None, timeout_s=10):
+    def send(self, method, path, headers=None, body=None, timeout_s=PATIENCE):
         connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=timeout_s)
         try:
             connection.request(method, path, body, headers or {})
@@ -38,7 +38,7 @@ class Server(DevServer):
         code, answer = self.call("POST", "/leasehold/faults", rule)
         check(code == 201, answer)
 
-    def raw(self, data, timeout_s=5):
+    def raw(self, data, timeout_s=PATIENCE):
         """Sends bytes on a new connection and reads until the server closes it."""
         with socket.create_connection(("127.0.0.1", self.port), timeout=timeout_s) as s:
             s.sendall(data)
@@ -48,7 +48,7 @@ class Server(DevServer):
             return answer
 
     def watch(self, query=""):
-        s = socket.create_connection(("127.0.0.1", self.port), timeout=10)
+        s = socket.create_connection(("127.0.0.1", self.port), timeout=PATIENCE)
         s.sendall(f"GET {LEASES}?watch=true{query} HTTP/1.1\r\nHost: 127.0.0.1:{self.port}\r\n\r\n".encode())
         return Watch(s)
 
@@ -77,7 +77,7 @@ class Watch:
         while self.file.readline().strip():
             pass
 
-    def event(self, timeout_s=5):
+    def event(self, timeout_s=PATIENCE):
         self.socket.settimeout(timeout_s)
         size = int(self.file.readline() or b"-1", 16)
         if size <= 0:

@@ -8,9 +8,12 @@ import unittest
 import urllib.error
 import urllib.request
 
+import pytest
 from support import BUILD
 from support.process import end, wait_for
 from support.server import DevServer
+
+pytestmark = pytest.mark.timed
 
 MANY_GROUPS = BUILD / "many_groups"
 OBJECT_MAX = 1024 * 1024  # bytes of an object that `leasehold dev` stores

@@ -18,6 +18,7 @@ import warnings
 from typing import Any, Callable, Optional
 
 import leasehold
+import pytest
 from e2e.cli_world import World
 from support.process import wait_for
 
@@ -101,8 +102,9 @@ class Package(World):
         logging.getLogger("leasehold").setLevel(logging.CRITICAL)
 
     def options(self, **more: Any) -> dict[str, Any]:
-        return {"kubeconfig": str(self.kubeconfig), "lease_duration": datetime.timedelta(seconds=4), "renew_deadline": "2s",
-                "retry_period": datetime.timedelta(milliseconds=500), **more}
+        short = {"lease_duration": datetime.timedelta(seconds=4), "renew_deadline": "2s"}
+        long = {"lease_duration": datetime.timedelta(minutes=10), "renew_interval": "500ms"}
+        return {"kubeconfig": str(self.kubeconfig), **(short if self.is_timed else long), "retry_period": datetime.timedelta(milliseconds=500), **more}
 
     def assert_released(self, name: str = "reports") -> None:
         self.assertFalse(self.lease(name)["spec"].get("holderIdentity"))
@@ -155,10 +157,11 @@ class Threads(Package):
 
         with leasehold.Service(**self.options()) as service:
             with self.assertRaisesRegex(KeyError, "broken"):
-                service.lead([f"reports-{n}" for n in range(50)], work, lease_duration="60s", renew_deadline="40s")  # time for 50 releases
+                service.lead([f"reports-{n}" for n in range(50)], work)
             self.assert_released("reports-0")
             service.campaign("reports-0").close()  # the group was left, and the service still works
 
+    @pytest.mark.timed
     def test_outage(self) -> None:
         """The work stops in time without the API server, and a later term of the same call continues it."""
         stopped: list[int] = []
@@ -263,7 +266,7 @@ class Threads(Package):
         rejects(-2, "NUL", leasehold.Service, namespace="a\0b")
         with leasehold.Service(**self.options()) as service:
             rejects(-2, "Not A Name", service.campaign, "Not A Name")
-            rejects(-4, "20000ms|20 ?s", service.campaign, "late", renew_deadline="20s")
+            rejects(-4, "20000ms|20 ?s", service.campaign, "late", lease_duration="4s", renew_deadline="20s")
             group = service.campaign("good")
             rejects(-5, "good", service.campaign, "good")
             rejects(-5, "good", service.lead, ["better", "good"], print)
@@ -468,6 +471,7 @@ class Threads(Package):
         self.assertEqual(pickle.loads(pickle.dumps(leasehold.EventKind(99))), 99)  # of a later release
         self.assertIn(f"VERSION {leasehold.__version__} ", (SOURCE / "CMakeLists.txt").read_text())
 
+    @pytest.mark.timed
     def test_options(self) -> None:
         """Each value as Python has it. The keywords are those of the library's table."""
         settings = [sys.executable, str(SOURCE / "bindings/python/settings.py"), "--check"]
@@ -533,6 +537,7 @@ class Tasks(Package):
 
         asyncio.run(program())
 
+    @pytest.mark.timed
     def test_outage(self) -> None:
         """The work is cancelled before its lease expires, and continues in a later term."""
         tokens: list[int] = []

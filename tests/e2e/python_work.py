@@ -13,6 +13,7 @@ import time
 from typing import Any, Callable, Coroutine
 
 import leasehold
+import pytest
 from e2e.python_package import PATIENCE_S, Package
 from support.process import wait_for
 
@@ -145,7 +146,7 @@ asyncio.run(main())
 class Rival(Package):
     def setUp(self) -> None:
         super().setUp()
-        self.environment.update(LEASEHOLD_LEASE_DURATION="4s", LEASEHOLD_RENEW_DEADLINE="2s", LEASEHOLD_RETRY_PERIOD="500ms")
+        self.environment.update(self.times_as_variables())
         self.rival = leasehold.Service(**self.options(identity="rival"))
         self.addCleanup(self.rival.close)
 
@@ -170,7 +171,7 @@ class Handover(Rival):
             return THREADS[term.group.name](batch)
 
         async def program() -> None:
-            async with leasehold.AsyncService(**self.options(lease_duration="15s", renew_deadline="10s")) as service:
+            async with leasehold.AsyncService(**self.options()) as service:
                 await service.lead(THREADS, work)
 
         process = threading.Thread(target=asyncio.run, args=(program(),))
@@ -377,6 +378,7 @@ class Terms(Rival):
 
 
 class Freeze(Rival):
+    @pytest.mark.timed
     def test_no_step_after_the_term(self) -> None:
         """After a freeze of the process, no task runs another step, however the work has started it."""
         names = ["plain", "gathered", "left", "after-an-error"] + ["grouped"] * hasattr(asyncio, "TaskGroup")

@@ -196,6 +196,7 @@ class Run:
 
 def as_test(cases):
     """A test for pytest, of pairs (name, function). A case gets three attempts if the machine starves it."""
+    @pytest.mark.timed
     @pytest.mark.parametrize("case", [pytest.param(case, id=name.replace(" ", "_")) for name, case in cases])
     def test(case):
         with Canary(BUILD):

@@ -24,7 +24,7 @@ else()
 endif()
 
 add_test(NAME model/alike COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/alike.sh $<TARGET_FILE:leasehold-model> --candidates 3 --horizon 3 --faults 0)
-set_tests_properties(model/alike PROPERTIES TIMEOUT 300 LABELS model)
+set_tests_properties(model/alike PROPERTIES TIMEOUT 300 LABELS "model;search")
 
 if(NOT LEASEHOLD_MUTANTS)
   return()

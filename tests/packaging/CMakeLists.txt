@@ -8,12 +8,12 @@ endif()
 if(NOT LEASEHOLD_SANITIZE AND NOT LEASEHOLD_COVERAGE)
   add_test(NAME packaging/in_cluster COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/in_cluster.py ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
   add_test(NAME packaging/installed COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/installed.py ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
-  set_tests_properties(packaging/in_cluster packaging/installed PROPERTIES TIMEOUT 600 LABELS packaging)
+  set_tests_properties(packaging/in_cluster packaging/installed PROPERTIES TIMEOUT 600 LABELS "packaging;packages")
 
   # Packages for other languages and package managers. Without the tool that a test needs, it is skipped and says so.
   foreach(name python go rust conan vcpkg)
     add_test(NAME packaging/${name} COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
-    set_tests_properties(packaging/${name} PROPERTIES TIMEOUT 3000 LABELS packaging SKIP_RETURN_CODE 77)
+    set_tests_properties(packaging/${name} PROPERTIES TIMEOUT 3000 LABELS "packaging;packages" SKIP_RETURN_CODE 77)
   endforeach()
   background_tests(compiles packaging/python packaging/rust packaging/conan packaging/vcpkg)
   set_property(TEST packaging/python packaging/conan packaging/vcpkg APPEND PROPERTY

@@ -42,7 +42,7 @@ file(GLOB replays CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/scenario/*.seed)
 foreach(replay IN LISTS replays)
   get_filename_component(name ${replay} NAME_WE)
   add_test(NAME sim/replay/${name} COMMAND leasehold-sim --replay ${replay})
-  set_tests_properties(sim/replay/${name} PROPERTIES TIMEOUT 60 LABELS sim)
+  set_tests_properties(sim/replay/${name} PROPERTIES TIMEOUT 300 LABELS sim)
 endforeach()
 get_property(swarms DIRECTORY PROPERTY TESTS)
 list(FILTER swarms INCLUDE REGEX "^sim/swarm")
@@ -56,7 +56,7 @@ set_tests_properties(sim/determinism_service PROPERTIES LABELS sim)
 background_tests(computes ${swarms} sim/determinism_service)
 # On all cores and with all combinations of switches for a little while, as `make sim` does for as long as one likes.
 add_test(NAME sim/all_cores COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/scripts/sim.py ${sim} --time ${share} --seed 7000000)
-set_tests_properties(sim/all_cores PROPERTIES TIMEOUT 120 LABELS sim PROCESSORS 2)
+set_tests_properties(sim/all_cores PROPERTIES TIMEOUT 120 LABELS "sim;search" PROCESSORS 2)
 
 # add_sound_source(MUTANT SOURCE LIBRARIES...): the source is compiled once for all mutants.
 function(add_sound_source mutant source)
@@ -124,7 +124,7 @@ function(run_mutation name test)
   add_custom_command(TARGET mutant_${name} POST_BUILD COMMAND ${CMAKE_COMMAND} -E create_symlink $<TARGET_FILE:stamper> ${folder}/stamper)
   add_test(NAME sim/mutation/${name}
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/caught_by_run.sh ${folder} ${PROJECT_SOURCE_DIR}/tests/e2e/supervisor_runs.py ${test})
-  set_tests_properties(sim/mutation/${name} PROPERTIES TIMEOUT 180 LABELS sim)
+  set_tests_properties(sim/mutation/${name} PROPERTIES TIMEOUT 180 LABELS "sim;timed")
 endfunction()
 
 # cli_mutation(NAME PART TEST): caught by the test of that name in tests/e2e/cli_PART.py.
@@ -135,7 +135,7 @@ function(cli_mutation name part test)
   add_custom_command(TARGET mutant_${name} POST_BUILD COMMAND ${CMAKE_COMMAND} -E create_symlink $<TARGET_FILE:stamper> ${folder}/stamper)
   add_test(NAME sim/mutation/${name}
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/caught_by_run.sh ${folder} ${PROJECT_SOURCE_DIR}/tests/e2e/cli_${part}.py ${test})
-  set_tests_properties(sim/mutation/${name} PROPERTIES TIMEOUT 180 LABELS sim)
+  set_tests_properties(sim/mutation/${name} PROPERTIES TIMEOUT 180 LABELS "sim;timed")
 endfunction()
 
 if(NOT LEASEHOLD_MUTANTS)
@@ -152,7 +152,7 @@ foreach(replay IN LISTS replays)
   get_filename_component(name ${replay} NAME_WE)
   if(TARGET mutant_${name})
     add_test(NAME sim/replay/${name}/broken COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/still_fails.sh $<TARGET_FILE:mutant_${name}> ${replay})
-    set_tests_properties(sim/replay/${name}/broken PROPERTIES TIMEOUT 60 LABELS sim)
+    set_tests_properties(sim/replay/${name}/broken PROPERTIES TIMEOUT 300 LABELS sim)
   endif()
 endforeach()
 

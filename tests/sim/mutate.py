@@ -2,6 +2,7 @@
 """Applies one mutation to a copy of the sources.
 
     mutate.py MUTATION SOURCE_DIR OUT_DIR      What is not in SOURCE_DIR is looked for in ../proof.
+    mutate.py --check PROJECT_DIR              Only checks that each mutation in tests/ applies.
 
 A .mutation file is a line that says what is broken, and one or more changes:
 
@@ -45,10 +46,8 @@ def parse(path):
     return changes
 
 
-def main():
-    if len(sys.argv) != 4:
-        sys.exit(__doc__)
-    mutation, source, out = map(pathlib.Path, sys.argv[1:])
+def mutated(mutation, source):
+    """The new text of each file that the mutation changes."""
     texts = {}
     for change in parse(mutation):
         file = change["file"]
@@ -58,7 +57,26 @@ def main():
         if not old or text.count(old) != 1:
             fail(f"{mutation}: the old text is {text.count(old) if old else 0} times in {file}, not once; the source has changed, so must the mutation:\n{old}")
         texts[file] = text.replace(old, new)
-    for file, text in texts.items():
+    return texts
+
+
+def check(project):
+    mutations = sorted(project.glob("tests/**/*.mutation"))
+    if not mutations:
+        fail(f"{project}/tests has no mutation")
+    for mutation in mutations:
+        mutated(mutation, project / "src")
+    print(f"{len(mutations)} mutations apply")
+
+
+def main():
+    if len(sys.argv) == 3 and sys.argv[1] == "--check":
+        check(pathlib.Path(sys.argv[2]))
+        return
+    if len(sys.argv) != 4:
+        sys.exit(__doc__)
+    mutation, source, out = map(pathlib.Path, sys.argv[1:])
+    for file, text in mutated(mutation, source).items():
         target = out / file
         target.parent.mkdir(parents=True, exist_ok=True)
         target.write_text(text)

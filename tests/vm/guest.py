@@ -49,6 +49,8 @@ def systemctl(*words: str) -> str:
 class Guest(Workers):
     """Candidate a is tested, and b is its rival. Both have the default durations."""
 
+    is_timed = True
+
     def setUp(self) -> None:
         super().setUp()
         self.folder.chmod(0o777)

@@ -1,9 +1,9 @@
-foreach(name http faults hanging slow_resolver)
-  leasehold_unit_test(http ${name} DEPENDS Threads::Threads)
+leasehold_unit_test(http http DEPENDS Threads::Threads)
+target_sources(test_http_http PRIVATE harness.c)
+foreach(name faults hanging slow_resolver exec)
+  leasehold_unit_test(http ${name} TIMED DEPENDS Threads::Threads)
   target_sources(test_http_${name} PRIVATE harness.c)
 endforeach()
-leasehold_unit_test(http exec LONG DEPENDS Threads::Threads)
-target_sources(test_http_exec PRIVATE harness.c)
 
 # Also for LD_PRELOAD: tests of whole programs find it in the build folder as libslow_getaddrinfo.so. Linked here instead,
 # because a sanitizer's runtime insists on being the first library of a process.
@@ -15,10 +15,8 @@ target_link_libraries(test_http_slow_resolver PRIVATE slow_getaddrinfo)
 
 # Against tests/tls_front.py, which needs Python and the openssl command.
 find_package(Python3 3.9 COMPONENTS Interpreter REQUIRED)
-leasehold_unit_test(http tls DEPENDS Threads::Threads)
-leasehold_unit_test(http certificates LONG DEPENDS Threads::Threads)
-leasehold_unit_test(http slow LONG DEPENDS Threads::Threads)
 foreach(name tls certificates slow)
+  leasehold_unit_test(http ${name} TIMED DEPENDS Threads::Threads)
   target_sources(test_http_${name} PRIVATE harness.c tls_world.c)
   target_compile_definitions(test_http_${name} PRIVATE
     PYTHON="${Python3_EXECUTABLE}" TLS_FRONT="${PROJECT_SOURCE_DIR}/tests/tls_front.py")

@@ -12,8 +12,8 @@ int main(int argc, char **argv)
         return 125;
     struct world *w = world_open();
     setenv("KUBECONFIG", w->kubeconfig, 1);
-    setenv("LEASEHOLD_LEASE_DURATION", "4s", 1);
-    setenv("LEASEHOLD_RENEW_DEADLINE", "2500ms", 1);
+    setenv("LEASEHOLD_LEASE_DURATION", "10m", 1);
+    setenv("LEASEHOLD_RENEW_INTERVAL", "500ms", 1);
     setenv("LEASEHOLD_RETRY_PERIOD", "500ms", 1);
     pid_t child = fork();
     if (child == 0) {

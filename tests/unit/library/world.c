@@ -178,8 +178,13 @@ leasehold_options *world_options(const struct world *w, const char *identity)
 {
     leasehold_options *o = leasehold_options_new();
     assert_int_equal(leasehold_options_set(o, "kubeconfig", w->kubeconfig), 0);
+#ifdef WORLD_IS_TIMED
     assert_int_equal(leasehold_options_set(o, "lease-duration", "4s"), 0);
     assert_int_equal(leasehold_options_set(o, "renew-deadline", "2500ms"), 0);
+#else
+    assert_int_equal(leasehold_options_set(o, "lease-duration", "10m"), 0);
+    assert_int_equal(leasehold_options_set(o, "renew-interval", "500ms"), 0);
+#endif
     assert_int_equal(leasehold_options_set(o, "retry-period", "500ms"), 0);
     assert_int_equal(leasehold_options_set(o, "identity", identity), 0);
     if (getenv("LEASEHOLD_TEST_LOG"))

@@ -5,4 +5,5 @@ leasehold_unit_test(store size LONG)
 if(TEST unit/store/size)
   # It makes 200,000 objects, which takes a while beside sanitizers.
   set_tests_properties(unit/store/size PROPERTIES TIMEOUT 600)
+  label_tests(search unit/store/size)
 endif()
