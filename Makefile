@@ -9,7 +9,7 @@ PREFIX ?= /usr/local
 NINJA_QUIET = $(shell ninja --help 2>&1 | grep -m 1 -o -e --quiet)
 QUIET  = $(shell [ -t 2 ] || echo $(NINJA_QUIET))
 
-.PHONY: all build reference build-tests build-all build-sim peers demo test test-all check check-deep bench profile interop mixed-fleets node-test node-faults node-handover vm-test install fuzz sim sim-gaps torture soak model static static-test package release release-native package-test check-sources update-sources systems-test compat clean format deps deps-test deps-check deps-compat deps-interop deps-static deps-package deps-release deps-package-test wheel deps-wheel wheel-test
+.PHONY: all build reference build-tests build-all build-sim peers demo test test-all lint check check-deep bench profile interop mixed-fleets node-test node-faults node-handover vm-test install fuzz sim sim-gaps torture soak model static static-test package release release-native package-test check-sources update-sources systems-test compat clean format deps deps-test deps-check deps-compat deps-interop deps-static deps-package deps-release deps-package-test wheel deps-wheel wheel-test
 all: build
 
 deps:
@@ -47,11 +47,11 @@ reference: build
 
 build-all: ALL_TESTS := ON
 build-tests build-all: deps-test
-	@scripts/configure.sh $(PRESET) $(BUILD) -DLEASEHOLD_TESTS=ON -DLEASEHOLD_ALL_TESTS=$(or $(ALL_TESTS),OFF)
+	@scripts/configure.sh $(PRESET) $(BUILD) -DLEASEHOLD_TESTS=ON -DLEASEHOLD_ALL_TESTS=$(or $(ALL_TESTS),OFF) -DLEASEHOLD_MUTANTS=$(or $(MUTANTS),ON)
 	@cmake --build $(BUILD) -j $(JOBS) -- $(NINJA_QUIET)
 
-# test: what matters to someone who has changed a line, in about three minutes. test-all: this and everything else. Tests of processes wait
-# for leases more than they work.
+# test: what matters to someone who has changed a line, within three minutes, and without a timed test. test-all: this and everything else.
+# Tests of processes wait more than they work.
 test: build-tests
 test-all: build-all
 test test-all:
@@ -73,11 +73,14 @@ build-sim: deps-check
 	@scripts/configure.sh release build/release
 	@cmake --build build/release -j $(JOBS) --target leasehold-sim -- $(NINJA_QUIET)
 
-# check-deep: the same rules, but clang's analyzer searches each function for as long as it does by default.
+lint: deps-check build-sim
+	@scripts/check.sh
+
+# check: this and clang-tidy. check-deep: the same rules, but clang's analyzer searches each function for as long as it does by default.
 check: STATES := 40000
 check-deep: STATES := 225000
-check check-deep: deps-check build-sim
-	@scripts/check.sh $(STATES)
+check check-deep: lint
+	@python3 scripts/tidy.py build/clang $(STATES) $$(git ls-files 'src/*.c' 'proof/*.c') $$(scripts/new-files.sh '*.c' '*.cpp' ':!src' ':!proof' ':!bindings')
 
 # Programs, scripts and records of commits f2666d0, b0145bc, 11f9713e and fc2f3411 still work, and all versions share one lock: make compat, with
 # ONLY=handover for a part, and WITH=b0145bc for one of the commits.

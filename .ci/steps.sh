@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Runs the steps of .ci/run, which are its functions step_NAME, and reports on them.
+# Runs the steps of .ci/run, which are its functions step_NAME and are grouped by its functions suite_NAME, and reports on them.
 logs=build/ci
 planned=()
 declare -A background # for each step in the background, the process that runs it
@@ -38,9 +38,12 @@ lower_priority() {
     [ ! -e /proc/self/autogroup ] || echo 19 >/proc/self/autogroup
 }
 
-await() { # STEP
-    while [ ! -e "$logs/$1.result" ] && kill -0 "${background[$1]}" 2>/dev/null; do
-        sleep 1
+await() { # STEP...
+    local step
+    for step; do
+        while [ ! -e "$logs/$step.result" ] && kill -0 "${background[$step]}" 2>/dev/null; do
+            sleep 1
+        done
     done
 }
 
@@ -51,8 +54,29 @@ stop_background() {
     done
 }
 
-report() {
-    local step result seconds user kernel failed=() row='%-12s %7s %7s  %s\n'
+# Counts the tests of CTest in the logs. A step without such tests counts as one, and so does a step that has failed for another reason.
+count_tests() {
+    local step result
+    for step in "${planned[@]}"; do
+        result=UNFINISHED
+        [ ! -s "$logs/$step.result" ] || read -r result _ <"$logs/$step.result"
+        cat "$logs/$step.log" 2>/dev/null
+        printf '\nci: end of step: %s\n' "$result"
+    done | grep -aE '^ *[0-9]+/[0-9]+ Test +#|^ci: end of step: ' | awk '
+        /^ci: / {
+            if ($NF == "ok") passed += !tests; else failed += !failures
+            tests = failures = 0
+            next
+        }
+        { tests++ }
+        / Passed / { passed++; next }
+        /\*Skipped / { skipped++; next }
+        { failed++; failures++ }
+        END { printf "tests: %d passed, %d failed, %d skipped\n", passed, failed, skipped }'
+}
+
+report() { # SUITE...    those that were left out
+    local step result seconds user kernel failed=() row='%-14s %7s %7s  %s\n'
     echo
     # shellcheck disable=SC2059
     printf "$row" step seconds "of CPU" result
@@ -63,26 +87,33 @@ report() {
         printf "$row" "$step" "$seconds" $((user + kernel)) "$result"
         [ "$result" = ok ] || failed+=("$step")
     done
-    echo "$((SECONDS / 60)) min $((SECONDS % 60)) s"
-    echo "steps: $((${#planned[@]} - ${#failed[@]})) passed, ${#failed[@]} failed"
 
     for step in "${failed[@]}"; do
         printf '\n== the end of %s, without the tests that passed ==\n' "$logs/$step.log"
         grep -avE '^ +Start +[0-9]+: |Test +#.* Passed ' "$logs/$step.log" | tail -n 150
     done
+
+    echo
+    [ $# = 0 ] || echo "Suites that were not run: $*. \`.ci/run full\` runs them all, and \`.ci/run $1\` runs one."
+    echo "$((SECONDS / 60)) min $((SECONDS % 60)) s${failed[*]:+; failed steps: ${failed[*]}}"
+    count_tests
     [ ${#failed[@]} = 0 ]
 }
 
+names_of() { # PREFIX
+    compgen -A function "$1" | sed "s/^$1//" | xargs
+}
+
 main() {
-    local step
+    local name left_out=()
     if [ "${1:-}" = --session ]; then
         [ "$2" != lowest ] || lower_priority
         run "${@:3}"
         return
     fi
-    for step; do
-        declare -F "step_$step" >/dev/null && continue
-        echo "ci: there is no step '$step'; choose from: $(compgen -A function step_ | sed 's/^step_//' | xargs)" >&2
+    for name; do
+        { declare -F "suite_$name" || declare -F "step_$name"; } >/dev/null && continue
+        echo "ci: '$name' is unknown; choose from the suites $(names_of suite_), or from the steps $(names_of step_)" >&2
         return 2
     done
 
@@ -91,10 +122,13 @@ main() {
     trap stop_background EXIT
     if [ $# = 0 ]; then
         rm -f "$logs"/*.log
-        whole_run
-    else
-        run "$@"
+        gate
+        # shellcheck disable=SC2154 # .ci/run sets it
+        left_out=("${suites[@]}")
     fi
+    for name; do
+        if declare -F "suite_$name" >/dev/null; then "suite_$name"; else run "$name"; fi
+    done
     wait
-    report
+    report "${left_out[@]}"
 }

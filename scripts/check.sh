@@ -1,10 +1,7 @@
 #!/bin/sh
-# make check: layering, banned functions, formatting, clang's warnings and clang-tidy, the simulator with both compilers, types of Python, linters.
+# make lint: layering, banned functions, formatting, clang's warnings, the simulator with both compilers, types of Python, linters.
 # One line for each finding.
-#
-# Usage: check.sh STATES    see tidy.py
 set -eu
-states=${1:?run make check}
 cd "$(dirname "$0")/.."
 failed=0
 
@@ -69,9 +66,6 @@ for depth in store values service; do
     done
     cmp build/history-release build/history-clang || { echo "check: with --depth $depth, seeds give other histories with clang than with gcc; see proof/sim/prng.h"; failed=1; }
 done
-# shellcheck disable=SC2046
-python3 scripts/tidy.py build/clang "$states" $(git ls-files 'src/*.c' 'proof/*.c') $(scripts/new-files.sh '*.c' '*.cpp' ':!src' ':!proof' ':!bindings') \
-    >build/tidy.log 2>&1 || { head -40 build/tidy.log; failed=1; }
 
 [ $failed = 0 ] && echo "check: clean"
 exit $failed

@@ -22,7 +22,7 @@ case "${1:-build}" in
 build) ;;
 test) wanted="$build $tests" ;;
 check) wanted="$build $tests $checks $rust" ;;
-compat) wanted="$build $compat" ;;
+compat) wanted="$build $tests $compat" ;;
 static) wanted="$build $static" ;;
 wheel) wanted="$build $static python3-venv" ;;
 package) wanted="$build $static $package" ;;
@@ -30,8 +30,9 @@ release) wanted="$build $static $package $cross buildah" ;;
 package-test) wanted="python3 $package_test" ;;
 vm-test) wanted="$build $vm_test" ;;
 interop) wanted="$build $tests $interop $rust" ;;
+gate) wanted="$build $tests $checks $rust $compat" ;;
 ci) wanted="$build $tests $checks $rust $compat $interop $static $package_test" ;;
-*) echo "usage: deps.sh build|test|check|compat|interop|static|wheel|package|release|package-test|vm-test|ci" >&2; exit 2 ;;
+*) echo "usage: deps.sh build|test|check|compat|interop|static|wheel|package|release|package-test|vm-test|gate|ci" >&2; exit 2 ;;
 esac
 
 if ! command -v apt-get >/dev/null; then
