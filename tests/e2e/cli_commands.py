@@ -154,7 +154,6 @@ class Commands(World):
         self.assertEqual(self.leasehold("status", "g", "-o", "name").stdout, "a\n")
         self.assertIn("a", self.leasehold("status", "g", "-o", "wide").stdout)
 
-    @pytest.mark.timed
     def test_status_observes_a_renewal(self):
         _, events = self.candidate("g", "a")
         wait_for(lambda: self.saw(events, "started_leading"), "a to lead")

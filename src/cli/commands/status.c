@@ -23,6 +23,8 @@ enum { FLAG_OBSERVE, FLAG_ALL, FLAG_SLOTS, FLAG_WATCH, FLAG_TIMEOUT, FLAGS };
 #define TIMEOUT_NS (10 * NS_PER_S)
 /* How long to wait for the address of the leader's Pod. If it does not arrive, the status is printed without it. */
 #define ADDRESS_WAIT_NS (2 * NS_PER_S)
+/* A renewal causes no event, so --observe looks at the record this often. */
+#define OBSERVE_POLL_NS (100 * NS_PER_MS)
 
 const struct flag status_flags[FLAGS + 1] = {
     [FLAG_OBSERVE] = { "observe", 0, NULL, "watch until the holder renews or its lease expires, instead of trusting timestamps" },
@@ -317,7 +319,9 @@ static int await_record(struct session *s, leasehold_group *g, const struct argu
     struct leasehold_record first = { .size = 0 };
     for (;;) {
         const leasehold_event *e = NULL;
-        int result = session_next(s, until, &e);
+        int64_t next_look = now_ns() + OBSERVE_POLL_NS;
+        bool is_last_look = !first.size || until <= next_look;
+        int result = session_next(s, is_last_look ? until : next_look, &e);
         if (result < 0)
             return EXIT_FAILED;
         if (result == 1)
@@ -339,7 +343,7 @@ static int await_record(struct session *s, leasehold_group *g, const struct argu
         }
         if (result == 0 && s->signalled)
             return 128 + s->signalled;
-        if (result == 0)
+        if (result == 0 && is_last_look)
             break;
     }
     if (!first.size)
