@@ -29,6 +29,7 @@ char *inject_render(struct inject *j, const struct inject_needs *needs)
     if (!inject_grant_rights(j, needs))
         return NULL;
     inject_wrap_pod(j, needs);
+    inject_allow_kill(j);
     if (!inject_set_rollout(j) || !inject_advise_outlive(j, needs))
         return NULL;
     inject_announce_rollout(j);

@@ -55,6 +55,7 @@ void inject_mount_key(struct inject *j);
 void inject_keep_rights(struct inject *j, const char *name, const char *account);
 bool inject_advise_outlive(struct inject *j, const struct inject_needs *needs);
 
+void inject_allow_kill(struct inject *j);                                     /* capabilities.c */
 bool inject_check_hazards(struct inject *j);                                  /* hazards.c */
 bool inject_set_rollout(struct inject *j);                                    /* rollout.c */
 bool inject_take_probes(struct inject *j);                                    /* probes.c */

@@ -105,6 +105,28 @@ static void the_user_names_one(void **state)
     CHECK(.pod = two, .container = WRAPPED, .request.container = "d", .error = "wrapped already");
 }
 
+#define CAPABILITIES(lists) "securityContext: {capabilities: {" lists "}}"
+#define HARDENED "capabilities: {drop: [ALL], add: [SETUID, SETGID]}"
+
+static void a_worker_that_can_change_its_user_can_be_killed(void **state)
+{
+    (void)state;
+    CHECK(.container = "securityContext: {" HARDENED "}", .has = "add: - SETUID - SETGID - KILL", .note = "gets the capability KILL");
+    CHECK(.container = CAPABILITIES("drop: [all], add: [CAP_setuid]"), .has = "- CAP_setuid - KILL");
+    CHECK(.container = CAPABILITIES("drop: [KILL, NET_RAW]"), .has = "drop: - NET_RAW add: - KILL");
+    CHECK(.container = CAPABILITIES("drop: [KILL, NET_RAW], add: [KILL]"), .has = "drop: - NET_RAW add: - KILL", .lacks = "KILL - KILL");
+    CHECK(.container = "securityContext: {runAsUser: 0, " HARDENED "}", .pod = "securityContext: {runAsUser: 1000}", .has = "- KILL");
+    CHECK(.container = WRAPPED ", securityContext: {" HARDENED "}", .has = "- KILL");
+
+    CHECK(.lacks = "KILL");
+    CHECK(.container = CAPABILITIES("drop: [ALL]"), .lacks = "KILL");
+    CHECK(.container = CAPABILITIES("drop: [NET_RAW]"), .lacks = "KILL");
+    CHECK(.container = CAPABILITIES("drop: [KILL, SETUID]"), .has = "drop: - KILL - SETUID");
+    CHECK(.container = "securityContext: {runAsUser: 1000, " HARDENED "}", .lacks = "KILL");
+    CHECK(.container = "securityContext: {" HARDENED "}", .pod = "securityContext: {runAsNonRoot: true}", .lacks = "KILL");
+    CHECK(.container = "securityContext: {privileged: true, " HARDENED "}", .lacks = "KILL");
+}
+
 static void the_rest_stays(void **state)
 {
     (void)state;
@@ -244,6 +266,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_user_names_one),
+        cmocka_unit_test(a_worker_that_can_change_its_user_can_be_killed),
         cmocka_unit_test(the_rest_stays),
         cmocka_unit_test(rollout_begins_with_recreate),
         cmocka_unit_test(rollout_gets_standbys_later),
