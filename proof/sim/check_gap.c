@@ -229,22 +229,28 @@ static void note_process(struct judge *j, const struct fact *f)
     }
 }
 
-/* Nothing orders the records of two objects. In one object, an earlier time and the author give a backup away. */
+/* After further edits, the long lease may be left only in the mark. */
+static bool is_long_backup(const struct gap *g, const struct fact *f)
+{
+    const struct record *r = f->after;
+    bool is_backup = r->renew_us != f->before->renew_us || r->renew_us != g->stamp_us;
+    int64_t marked_ms = r->kind == RECORD_HELD && !r->mark.released ? r->mark.duration_ms : 0;
+    return is_backup && time_max(r->duration_ms, marked_ms) * NS_PER_MS > g->edited_lease_ns;
+}
+
+/* Nothing orders the records of two objects. In one object, an earlier time and the author give a backup away. But a further edit can
+ * remove these signs, while candidates remember the backup's long lease. */
 static bool looks_like_a_later_term(const struct gap *g, const struct fact *f)
 {
     const struct record *r = f->after;
+    if (g->had_long_backup && r->kind != RECORD_HELD)
+        return true;
     if (strcmp(f->version.uid, g->version.uid) != 0)
         return r->kind == RECORD_HELD;
 
-    /* Further edits can take from a backup what has given it away. The long lease may be left only in its mark. */
-    bool has_same_time = r->renew_us == f->before->renew_us;
-    bool is_backup = !has_same_time || r->renew_us != g->stamp_us;
-    int64_t marked_ms = r->kind == RECORD_HELD && !r->mark.released ? r->mark.duration_ms : 0;
-    bool is_long = time_max(r->duration_ms, marked_ms) * NS_PER_MS > g->edited_lease_ns;
-
     bool is_older = g->version.author && r->renew_us < f->before->renew_us;
-    bool is_evident = record_has_marked_holder(r) && (has_same_time || is_older);
-    return is_backup && is_long && !is_evident;
+    bool is_evident = record_has_marked_holder(r) && (is_older || r->renew_us == f->before->renew_us);
+    return is_long_backup(g, f) && !is_evident;
 }
 
 static void note_edit(struct judge *j, const struct fact *f)
@@ -259,6 +265,7 @@ static void note_edit(struct judge *j, const struct fact *f)
     g->is_missing = f->after->kind == RECORD_ABSENT;
     g->is_edited = true;
     g->is_restored = g->is_restored || looks_like_a_later_term(g, f);
+    g->had_long_backup = g->had_long_backup || is_long_backup(g, f);
     for (int i = 0; i < SIM_PROCESSES_MAX; i++)
         if (!lives(j, i) || !j->ledger[i].witness.knows || g->process[i].able_at > f->at)
             g->watching &= ~bit(i);
@@ -276,7 +283,7 @@ static void note_write(struct judge *j, const struct fact *f)
     g->stamp_us = f->after->renew_us;
     g->version = f->version;
     g->changed_at = f->at;
-    g->is_missing = g->is_edited = g->is_restored = false;
+    g->is_missing = g->is_edited = g->is_restored = g->had_long_backup = false;
     g->watching = UINT64_MAX;
 }
 

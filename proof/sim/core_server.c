@@ -47,10 +47,12 @@ void core_operate(struct world *w, enum lock_edit edit, int group, const char *n
     if (w->lock.record.kind == RECORD_ABSENT && !lock_edit_restores(edit) && !lock_edit_creates(edit))
         return;
     struct record before = w->lock.record;
-    uint64_t old = w->lock.revision;
+    uint64_t old = w->lock.revision, authored = w->lock.version.authored;
     bool altered = lock_edit(&w->lock, edit, name, &w->random, w->now / 1000);
     world_fault(w, SIM_NOBODY, lock_edit_name(edit), false);
-    if (altered)
+    /* The server notes only when an author has last changed any field, so its annotation looks like another restore. */
+    bool is_written_again = w->menu.rollouts && w->lock.version.authored != authored;
+    if (altered || is_written_again)
         world_report(w, group,
                      &(struct fact){ .kind = FACT_OPERATED,
                                      .who = SIM_NOBODY,

@@ -22,6 +22,25 @@ static void pass_on(const struct world *w, const struct candidate *from, struct 
     withdrawals_add(to, &w->lock.record, from->e.seat);
 }
 
+static void tell_withdrawals(struct world *w, int who)
+{
+    core_post(w, who, &(struct election_event){ .kind = ELECTION_WITHDRAWN, .withdrawals = w->process[who].candidate.withdrawn }, NULL, 0,
+              0);
+}
+
+/* A leader may still name a seat that is withdrawn. Its former heir knows this at once, not only at its next talk. */
+static void notice_own_seat(struct world *w, int who)
+{
+    struct candidate *c = &w->process[who].candidate;
+    const struct record *known = election_record(&c->e);
+    bool is_new = known->renew_us != c->noticed_us;
+    bool names_old_seat =
+        witness_is_heir(&w->group[0].judge.ledger[who].witness, &known->mark) && !outlive_names(known->mark.heir, c->e.seat);
+    c->noticed_us = known->renew_us;
+    if (is_new && names_old_seat)
+        tell_withdrawals(w, who);
+}
+
 void core_withdrawals_step(struct world *w, int who)
 {
     struct candidate *c = &w->process[who].candidate;
@@ -30,8 +49,12 @@ void core_withdrawals_step(struct world *w, int who)
         c->last_withdrawn = c->update.withdrawn;
         process_withdraws(w, who);
     }
-    if (!w->menu.rollouts || !c->update.closed)
+    if (!w->menu.rollouts)
         return;
+    if (!c->update.closed) {
+        notice_own_seat(w, who);
+        return;
+    }
 
     withdrawals_add_ended(&c->withdrawn, &w->lock.record, c->e.predecessor, ELECTION_PREDECESSORS_MAX);
     if (reaches_server(w, who))
@@ -62,7 +85,7 @@ void core_withdrawals_talk(struct world *w, int who)
         withdrawals_add_needed(&c->withdrawn, known, &w->note);
     }
     if (withdrawals_cover(&c->withdrawn, known))
-        core_post(w, who, &(struct election_event){ .kind = ELECTION_WITHDRAWN, .withdrawals = c->withdrawn }, NULL, 0, 0);
+        tell_withdrawals(w, who);
 
     bool by_chance = !w->healing && prng_chance(&w->random, WITHDRAW_CHANCE); /* it must be safe at any moment */
     if (w->lock.version.author && (by_chance || is_lonely_heir(w, who)))

@@ -37,8 +37,8 @@ struct gap {
     struct record_mark mark; /* of the last write of a candidate */
     int64_t stamp_us;
     struct record_version version;
-    bool is_missing, is_edited, is_restored; /* since that write */
-    uint64_t watching;                       /* the processes that could see each edit since then */
+    bool is_missing, is_edited, is_restored, had_long_backup; /* since that write */
+    uint64_t watching;                                        /* the processes that could see each edit since then */
     uint64_t edited_version;
     uint64_t newest;         /* version without authors */
     int64_t edited_lease_ns; /* how long the last edit lets candidates wait without the option */

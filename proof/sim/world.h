@@ -173,6 +173,7 @@ struct candidate {
     int64_t deaf_until;           /* receives no messages of other candidates until then */
     struct withdrawals withdrawn; /* those that it knows */
     uint64_t last_withdrawn;      /* by itself */
+    int64_t noticed_us;           /* timestamp of the last record that it has compared with its old seats */
     uint16_t seats;               /* how many it has withdrawn */
 };
 
