@@ -18,6 +18,7 @@ from typing import Callable
 import chart
 import outlive
 from applied import applied_deployment, applied_stateful_set
+from hardened import hardened_with_kill, hardened_without_kill
 from interop.kubeconfig_hosts import other_hosts
 from node import Node
 from place import PATIENCE_S, SOON_S, Change, Object, Place, container_of, ensure, now, pod_of, start
@@ -252,7 +253,7 @@ def kubeconfigs(place: Place) -> None:
     ensure(not found, found)
 
 
-LONG_TESTS: tuple[Test, ...] = (alerts, alerts_without_pods, applied_deployment, applied_stateful_set)
+LONG_TESTS: tuple[Test, ...] = (alerts, alerts_without_pods, applied_deployment, applied_stateful_set, hardened_with_kill, hardened_without_kill)
 TESTS: tuple[Test, ...] = (zone, service, sidecar, owned_lease, rollout, crash_release, removal, stop_signal, one_of, slots, configmap, kubeconfigs)
 
 
