@@ -2,6 +2,6 @@
 add_compile_options(-O0)
 
 # One folder a module, as in src/ and proof/.
-foreach(module base election membership wire settings camel kube io http service_state roster service library store httpd devserver status_server supervisor inject sim cli)
+foreach(module base election membership wire settings camel kube io http service_state roster service library store httpd devserver status_server supervisor inject sim cli run)
   add_subdirectory(${module})
 endforeach()

@@ -552,15 +552,6 @@ static void prepare_options(struct elector *x)
     o->command.once_every = x->job.tick.interval_us ? &x->job.tick : NULL;
 }
 
-static bool open_elections(struct elector *x)
-{
-    for (size_t i = 0; i < x->config->group_count; i++)
-        if (leasehold_group_open(&x->elections[i], x->service, x->config->groups[i], LEASEHOLD_CANDIDATE, NULL) < 0)
-            return false;
-
-    return !x->config->base_group || slots_open_base(x->service, x->config->base_group, x->elections[0], &x->base_group);
-}
-
 bool elector_open(struct elector *x, const struct run_config *config, const struct job *job, int64_t now_ns, char message[MESSAGE_MAX])
 {
     *x = (struct elector){ .config = config,
@@ -579,11 +570,21 @@ bool elector_open(struct elector *x, const struct run_config *config, const stru
         copy(message, MESSAGE_MAX, *why ? why : leasehold_strerror(error));
         return false;
     }
+    return true;
+}
 
-    if (open_elections(x))
-        return true;
-    leasehold_service_error(x->service, message, MESSAGE_MAX);
-    return false;
+bool elector_open_elections(struct elector *x, char message[MESSAGE_MAX])
+{
+    const struct run_config *c = x->config;
+    bool is_open = true;
+    for (size_t i = 0; i < c->group_count && is_open; i++)
+        is_open = leasehold_group_open(&x->elections[i], x->service, c->groups[i], LEASEHOLD_CANDIDATE, NULL) == 0;
+    if (is_open && c->base_group)
+        is_open = slots_open_base(x->service, c->base_group, x->elections[0], &x->base_group);
+
+    if (!is_open)
+        leasehold_service_error(x->service, message, MESSAGE_MAX);
+    return is_open;
 }
 
 struct elector_orders elector_begin(struct elector *x)

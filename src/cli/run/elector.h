@@ -67,9 +67,10 @@ struct elector {
     struct elector_orders orders; /* of the call that is under way */
 };
 
-/* Opens the service with config->options, and its elections. `config` is borrowed, and *x must not move. Returns true, or false with a
- * message. Call elector_close() in any case. */
+/* Open the service with config->options, and then its elections. `config` is borrowed, and *x must not move. Both return true, or false
+ * with a message. Call elector_close() in any case. */
 bool elector_open(struct elector *x, const struct run_config *config, const struct job *job, int64_t now_ns, char message[MESSAGE_MAX]);
+bool elector_open_elections(struct elector *x, char message[MESSAGE_MAX]);
 void elector_close(struct elector *x);
 
 /* Returns the first orders. */

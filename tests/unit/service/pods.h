@@ -1,14 +1,12 @@
-/* Pods with `leasehold run --revision` in virtual time. The services, their elections and the store are the real ones. Workers, the
- * kubelet, the releasing sidecar and the Deployment are simulated. After each step, the fixture checks that a group has one worker at most,
- * and that no Pod of a broken version is ready. */
+/* Pods with `leasehold run --revision` in virtual time. Each has a copy on the stage of ../run/stage.h, which checks its rules. This file
+ * adds the kubelet, the releasing sidecar and the Deployment. After each step, it checks that no Pod of a broken version is ready. */
 #ifndef LEASEHOLD_TESTS_UNIT_SERVICE_PODS_H
 #define LEASEHOLD_TESTS_UNIT_SERVICE_PODS_H
 
 #include "service/features/rollout.h"
-#include "wire/heir.h"
+#include "../run/stage.h"
 
-enum { PODS_DATAGRAMS_MAX = 128 };
-enum { PODS_MAX = 12, PODS_GROUPS_MAX = 3, PODS_STEP_MS = 50, PODS_STARTUP_MS = 20000, PODS_HEALTHY_MS = 5000 };
+enum { PODS_MAX = STAGE_COPIES_MAX, PODS_STEP_MS = STAGE_STEP_MS, PODS_STARTUP_MS = 20000, PODS_HEALTHY_MS = 5000 };
 
 enum flaw { NO_FLAW = 0, EXITS, IS_KILLED, NEVER_READY, KILLS_ITS_NODE, FLAWS };
 
@@ -21,21 +19,14 @@ struct version {
 };
 
 struct pod {
-    struct version *version;    /* NULL: there is no Pod */
-    leasehold_service *service; /* NULL: its container does not run */
-    leasehold_group *groups[PODS_GROUPS_MAX], *works_for;
-    struct rollout rollout;
+    struct version *version; /* NULL: there is no Pod */
+    struct copy *copy;       /* its container */
+    leasehold_group *works_for;
     char name[16];
-    uint64_t term, machine;
-    int64_t starts_at_ms, works_since_ms, stops_at_ms;
-    int restarts;
-    bool is_deleted;
-};
-
-/* A message between a leader and a standby. It arrives in the next step. */
-struct datagram {
-    char text[HEIR_MESSAGE_MAX];
-    size_t size;
+    uint64_t machine;
+    int64_t starts_at_ms;
+    int restarts, counted_starts;
+    bool has_container, is_deleted;
 };
 
 struct pods {
@@ -44,18 +35,15 @@ struct pods {
     bool has_configmap, has_selector, outlives;
     void (*on_log)(const char *line); /* may be NULL */
 
-    leasehold_service *server;
+    struct stage stage;
+    leasehold_service *server; /* that of the stage */
     struct pod all[PODS_MAX];
-    unsigned random, created;
-    int64_t now_ms;
+    unsigned created;
     int idle_ms, longest_idle_ms; /* a group had no worker */
-    struct datagram datagrams[PODS_DATAGRAMS_MAX];
-    int datagram_count;
-    int most_trials; /* at one time */
+    int most_trials;              /* at one time */
 };
 
-#define EXPECT(p, condition) pods_expect(p, condition, #condition, __LINE__)
-void pods_expect(const struct pods *p, bool holds, const char *text, int line);
+#define EXPECT(p, condition) STAGE_EXPECT(&(p)->stage, condition)
 
 /* Set the first six fields before. */
 void pods_open(struct pods *p);

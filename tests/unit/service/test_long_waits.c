@@ -184,7 +184,7 @@ static void heirs_that_hold_back_withdraw_and_can_be_named_again(void **state)
     pods_lose(&p, leader);
     for (int i = 0; i < REPLICAS; i++)
         if (&p.all[i] != leader)
-            leasehold_group_resign(p.all[i].groups[0], 40 * NS_PER_S);
+            leasehold_group_resign(p.all[i].copy->elector.elections[0], 40 * NS_PER_S);
     pods_add(&p, &new, 1);
     pods_run(&p, 10 * S + FAILOVER_MS);
     EXPECT(&p, new.starts == 1);

@@ -1,0 +1,119 @@
+/* What lies between a copy and the server or its peers. */
+#include <string.h>
+
+#include "library/connection.h"
+#include "service/features/heirs.h"
+#include "stage.h"
+
+#define ADDRESS "10.0.0.1:4041" /* of all copies: the nonce in a message says which one is meant */
+enum { FORBIDDEN = 403 };
+
+/* The tool's files refer to this function of the real host, which cannot be linked beside the test double. */
+bool connection_asks_plugin(leasehold_service *s)
+{
+    (void)s;
+    return false;
+}
+
+static struct copy *copy_of(const struct member *m)
+{
+    return m->service->options->log_user;
+}
+
+static bool reaches_server(const struct copy *c)
+{
+    return !c->is_cut_from_server && !c->is_elector_stalled;
+}
+
+static bool reaches_peers(const struct copy *c)
+{
+    return c->elector.service && !c->is_cut_from_peers && !c->is_elector_stalled;
+}
+
+/* The name of a lock ends a path, or the selector of a watch. */
+static bool is_forbidden(const struct copy *c, const struct transport_call *call)
+{
+    const char *before[] = { "leases/", "%3D", "=" };
+    for (size_t i = 0; c->forbidden_lock && i < sizeof before / sizeof *before; i++)
+        for (const char *at = call->path; (at = strstr(at, before[i]));) {
+            at += strlen(before[i]);
+            if (strcspn(at, "?&") == strlen(c->forbidden_lock) && strncmp(at, c->forbidden_lock, strlen(c->forbidden_lock)) == 0)
+                return true;
+        }
+    return false;
+}
+
+static int start_call(void *member, const struct transport_request *request, const struct transport_handler *handler, void *user,
+                      struct transport_call **ret_call)
+{
+    const struct copy *c = copy_of(member);
+    int error = world_transport.start(member, request, handler, user, ret_call);
+    if (error == 0)
+        (*ret_call)->taken = !reaches_server(c) || is_forbidden(c, *ret_call);
+    return error;
+}
+
+static void send_datagram(void *copy, const char *to, const char *text, size_t size)
+{
+    const struct copy *c = copy;
+    struct stage *s = c->stage;
+    (void)to;
+    if (!reaches_peers(c))
+        return;
+
+    STAGE_EXPECT(s, s->datagram_count < STAGE_DATAGRAMS_MAX);
+    struct datagram *d = &s->datagrams[s->datagram_count++];
+    memcpy(d->text, text, size);
+    d->size = size;
+}
+
+void network_connect(struct copy *c)
+{
+    static struct transport_operations operations;
+    operations = world_transport;
+    operations.start = start_call;
+
+    struct service_host *host = &c->elector.service->host;
+    host->transport.operations = &operations;
+    host->peers = (struct service_peers){ .send = send_datagram, .address = ADDRESS, .place = c->machine, .data = c };
+}
+
+/* A watch that is cut falls silent, and breaks when the cut ends. Returns true if the call has got an answer. */
+static bool disturb(struct world *w, struct transport_call *call)
+{
+    const struct copy *c = copy_of(call->member);
+    if (call->watch && !reaches_server(c)) {
+        store_watch_close(call->watch);
+        call->watch = NULL;
+        call->taken = true;
+    }
+    if (call->watch || !reaches_server(c))
+        return false;
+
+    struct transport_answer answer = { .body = "", .received = world_now(w), .message = "" };
+    if (call->expires_ns == LEASEHOLD_NEVER && call->taken) {
+        answer.outcome = TRANSPORT_BROKEN;
+        answer.status = 200;
+    } else if (is_forbidden(c, call)) {
+        answer.outcome = TRANSPORT_ANSWERED;
+        answer.status = FORBIDDEN;
+    } else {
+        return false;
+    }
+    world_answer(call, &answer);
+    return true;
+}
+
+void network_step(struct stage *s)
+{
+    for (int i = 0; i < s->datagram_count; i++)
+        for (struct copy *c = s->copies; c < s->copies + STAGE_COPIES_MAX; c++)
+            if (reaches_peers(c))
+                heirs_receive(c->elector.service, ADDRESS, s->datagrams[i].text, s->datagrams[i].size);
+    s->datagram_count = 0;
+
+    struct world *w = host_enter(s->server);
+    for (struct transport_call *call = w->calls; call;)
+        call = disturb(w, call) ? w->calls : call->next;
+    host_leave(w);
+}

@@ -1,0 +1,142 @@
+/* Copies of `leasehold run` in virtual time. Real are the parser of the command line, the elector, keeper_cell(), the services and the
+ * store. Only processes and the network are simulated. After each step, the stage checks:
+ *
+ *   - A group has one worker at most. Slot 0 and a copy without --slots count as one group.
+ *   - Each lock of the work names its copy until the work and its cleanup have ended. So no release comes before that.
+ *   - Each START gets one WORK_STOPPED, and the elector waits for none that cannot come.
+ *
+ * The stage starts no copy by itself. That is left to a test, or to a model of a controller (../service/pods.h). TRACE=SEED prints the
+ * messages and the library's warnings of that seed. */
+#ifndef LEASEHOLD_TESTS_UNIT_RUN_STAGE_H
+#define LEASEHOLD_TESTS_UNIT_RUN_STAGE_H
+
+#include "cli/run/elector.h"
+#include "fake/testing/host.h"
+#include "fake_keeper.h"
+#include "wire/heir.h"
+
+enum { STAGE_STEP_MS = 50, STAGE_COPIES_MAX = 12, STAGE_GROUPS_MAX = 3, STAGE_DATAGRAMS_MAX = 128 };
+enum { COMMAND_LINE_MAX = 1024, COMMAND_WORDS_MAX = 64, COPY_TRACE_MAX = 512, COPY_KILLED = -1 };
+
+/* The words after "run", and what they mean. */
+struct command_line {
+    char text[COMMAND_LINE_MAX];
+    char *words[COMMAND_WORDS_MAX];
+    struct arguments arguments;
+    struct run_config config;
+};
+
+/* Reads "run WORDS -- work" as the tool does. Returns false if the tool would reject it. Call command_line_free() in any case. */
+bool command_line_read(struct command_line *line, const char *words);
+void command_line_free(struct command_line *line);
+
+/* One `leasehold run` with all its processes. It can be started again after its end. */
+struct copy {
+    /* Set by the test, at any time. */
+    struct program program;
+    uint64_t machine;           /* for --outlive; read at the start */
+    bool is_cut_from_server;    /* requests and watches get no answer */
+    bool is_cut_from_peers;     /* datagrams are lost */
+    bool is_keeper_stalled;     /* as by SIGSTOP */
+    bool is_elector_stalled;    /* the same, so it is also cut from the server and its peers */
+    const char *forbidden_lock; /* the server answers requests for this lock with 403; NULL: none */
+
+    /* Read by the test. */
+    bool runs;
+    int exit_code;    /* after its end; COPY_KILLED: it had none */
+    unsigned remarks; /* all that the elector has made */
+    struct command_line line;
+    struct elector elector; /* its service is NULL after its end */
+    struct fake_keeper keeper;
+    char trace[COPY_TRACE_MAX]; /* see EXPECT_TRACE() */
+
+    struct stage *stage;
+    char name[32];
+    struct place places[STAGE_GROUPS_MAX + 1]; /* the locks of its groups, then that of the base group */
+    struct health health;                      /* of --check */
+    int64_t next_check_ns;
+    bool is_awake;         /* the elector has had an input, so that its loop goes round once more */
+    int open_starts;       /* STARTs without their WORK_STOPPED */
+    bool may_outrun_lease; /* the worker was out of reach while the lease could not be renewed */
+};
+
+/* A message between a leader and a standby. It arrives in the next step. */
+struct datagram {
+    char text[HEIR_MESSAGE_MAX];
+    size_t size;
+};
+
+struct stage {
+    /* Set by the test. */
+    unsigned seed;
+    const char *about;                /* printed with a failure; may be NULL */
+    void (*on_log)(const char *line); /* gets the library's log; may be NULL */
+    bool has_foreign_writes;          /* the test edits locks, so that they need not name the copy that works */
+
+    leasehold_service *server; /* for the functions of leasehold/testing.h */
+    struct copy copies[STAGE_COPIES_MAX];
+    int64_t now_ms; /* since stage_open() */
+    unsigned random;
+    uint64_t checked_version; /* of the store */
+    struct datagram datagrams[STAGE_DATAGRAMS_MAX];
+    int datagram_count;
+};
+
+#define STAGE_EXPECT(s, condition) stage_expect(s, condition, #condition, __LINE__)
+void stage_expect(const struct stage *s, bool holds, const char *text, int line);
+
+/* Expects these messages since the last call. Those of the elector are in capitals, without DEADLINE. A WORK_STOPPED is its outcome. */
+#define EXPECT_TRACE(c, words) copy_expect_trace(c, words, __LINE__)
+void copy_expect_trace(struct copy *c, const char *words, int line);
+
+/* ---- stage.c ---- */
+
+void stage_open(struct stage *s);
+void stage_close(struct stage *s);
+int stage_random(struct stage *s, int below);
+int64_t stage_now_ns(const struct stage *s);
+void stage_run(struct stage *s, int ms);
+
+/* Lets the server hang, or answer the requests that still wait. */
+void stage_hang(struct stage *s, bool hangs);
+
+/* As kubectl does. With --outlive, no candidate creates its Lease. `patch` is a merge patch. */
+void stage_create_lease(struct stage *s, const char *name);
+void stage_patch_lease(struct stage *s, const char *name, const char *patch);
+
+/* Returns the record of a copy's first group, also after the end of the copy. */
+struct record stage_record(const struct stage *s, const struct copy *c);
+
+/* Returns how many copies work. */
+int stage_workers(const struct stage *s);
+
+/* ---- copy.c ---- */
+
+/* Starts `leasehold run WORDS --identity NAME -- work` as one of s->copies. A test may adjust c->line.config between the two halves. */
+void copy_start(struct stage *s, struct copy *c, const char *name, const char *words);
+void copy_configure(struct stage *s, struct copy *c, const char *name, const char *words);
+void copy_launch(struct copy *c);
+
+/* Sends TERM. */
+void copy_terminate(struct copy *c);
+
+/* Ends all its processes at once, without a release. */
+void copy_kill(struct copy *c);
+
+/* The hardware clock shows that the lease has expired. */
+void copy_notice_standstill(struct copy *c);
+
+/* Returns the index in config.groups of the group that its keeper has last started work for. */
+size_t copy_group(const struct copy *c);
+
+/* For the stage. copy_turn() returns true if anything has happened. */
+void copy_advance(struct copy *c);
+bool copy_turn(struct copy *c);
+void copy_log(const struct copy *c, const char *line);
+
+/* ---- network.c, for the stage ---- */
+
+void network_connect(struct copy *c);
+void network_step(struct stage *s);
+
+#endif
