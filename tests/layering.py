@@ -62,7 +62,7 @@ DECIDERS = {f"src/cli/{name}" for name in ("run/elector", "run/once_every", "run
 DECIDER_LINKS = re.compile(r"""^(_.* | mem(cpy|set|cmp|move) | str(cmp|len|rchr|toull) | snprintf | abort
     | leasehold_(event_.*|options_(set|error)|strerror|service_(open|stop|error|unref))
     | leasehold_group_(open|close|unref|name|namespace|identity|resign|work_stopped|work_paused)
-    | (job|lease_set|vitals)_(?!log|runner).* | once_every_.* | rollout_set_passing | notice_withhold_label
+    | (job|lease_set|vitals)_(?!log|runner).* | service_attach_run | once_every_.* | rollout_set_passing | notice_withhold_label
     | session_another_leads | slots_(open_base|base_is_forbidden) | supervisor_(exit_code|ended_by_term))$""", re.VERBOSE)
 
 
@@ -89,6 +89,8 @@ def check_includes(root: pathlib.Path) -> Iterator[str]:
             where = f"{path.relative_to(root)}:{number}"
             if quoted and module_of(name) not in {None, module, *MAY_INCLUDE[module]}:
                 yield f"{where}: {module} may not include {name}; dependencies point one way only"
+            if module == "cli/run" and name.startswith("service/") and name != "service/features/run.h":
+                yield f"{where}: `run` may not include {name}; declare what it needs in service/features/run.h"
             is_decider = str(path.relative_to(root).with_suffix("")) in DECIDERS
             if is_decider and (IMPURE_HEADER.match(name) or name.startswith(("io/", "cli/common/now.h"))):
                 yield f"{where}: decisions do no I/O and read no clock, but this includes {name}"

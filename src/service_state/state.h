@@ -69,6 +69,9 @@ struct leasehold_service {
 
     struct leasehold_roster *rosters;
     struct balancer *balancer; /* NULL: each group campaigns for itself */
+    /* Borrowed from `leasehold run`, see service/features/run.h. NULL: it has no --once-every, or no --revision. */
+    struct once_every *tick;
+    struct rollout *rollout;
 
     /* Appended to the name of the Pod or machine if the options set no identity, see identity_find(). It is the same for all groups. */
     uint64_t identity_suffix;

@@ -14,6 +14,7 @@
 #include "base/message.h"
 #include "election/record.h"
 #include "election/settings.h"
+#include "settings/traits.h"
 
 enum {
     SETTING_TEXT_MAX = 16384,    /* bytes of any value; the longest is a certificate with its chain */
@@ -162,7 +163,6 @@ void setting_duration_text(int64_t ns, char ret[SETTING_DURATION_MAX]);
 /* ---- values ---- */
 
 struct dialect;
-struct transport_answer;
 
 struct setting_value {
     char *text; /* as setting_spelling() returns it; NULL: not set */
@@ -197,29 +197,6 @@ struct option_other {
     char *name, *value, *origin;
 };
 
-/* What only the commands of `leasehold` set. It is all zero for other programs, and owns no memory. */
-struct command_options {
-    /* Receives the warnings about requests instead of `log`, for a program that must know how the request ended. NULL: `log` does. */
-    void (*log_request)(void *log_user, const char *group, const struct transport_answer *answer, const char *message);
-    bool shows_warning_events; /* the program shows the events LEASEHOLD_EVENT_WARNING, so `log` does not repeat them */
-    /* This process was started by a `leasehold run` that is PID 1 of the container, see io/local_lock.h. */
-    bool started_by_init;
-    /* Programs that this process did not start do the work, see io/local_lock.h. */
-    bool work_is_elsewhere;
-    /* The program kills its work at kill_at, whatever the work does. So terms may last longer, see options_election(). */
-    bool kills_work;
-    bool pauses_work; /* it freezes the work in an outage, which needs a Lease */
-    /* What the program does after its work has ended takes up to this time, and must end before the lease expires. */
-    int64_t cleanup_ns;
-    int64_t long_lease_max_ns; /* as in struct election_settings */
-    /* The program is a command of ours, which reports the end of all work. Do not tell its user to call a function. */
-    bool always_reports;
-    /* The job of `leasehold run --once-every`, borrowed; see service/features/once_every.h. NULL: there is none. */
-    struct once_every *once_every;
-    /* The state of `leasehold run --revision`, borrowed; see service/features/rollout.h. NULL: there is none. */
-    struct rollout *rollout;
-};
-
 struct leasehold_options {
     struct setting_value values[SETTINGS];
     /* Derived from the lease duration if these settings are not set. "": use the default. */
@@ -229,7 +206,7 @@ struct leasehold_options {
     void *host; /* for the host only, borrowed: a test stores its simulated world here */
     /* Set by the host in the options of its service, borrowed; see service/features/ignored_lock.h. NULL: in-application has no effect. */
     const struct application *application;
-    struct command_options command;
+    struct program_traits command;
     /* Names that an options file may contain although they are not settings, because they are options of a command. Borrowed; ends with
      * NULL. NULL: there are none. */
     const char *const *other_names;

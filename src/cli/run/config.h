@@ -9,8 +9,7 @@
 #include "cli/common/health.h"
 #include "cli/common/slots.h"
 #include "cli/run/vital_spec.h"
-#include "service/features/once_every_rule.h"
-#include "service/features/rollout_rule.h"
+#include "service/features/run.h"
 #include "supervisor/supervisor.h"
 
 enum { ONE_OF_MAX = 64, RUN_GROUPS_MAX = SLOTS_MAX };

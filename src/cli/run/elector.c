@@ -6,8 +6,6 @@
 
 #include "base/bug.h"
 #include "cli/common/session.h"
-#include "service/features/notice.h"
-#include "service/features/rollout.h"
 
 /* ---- orders ---- */
 
@@ -541,15 +539,12 @@ int64_t elector_deadline(const struct elector *x)
 
 /* ---- beginning and end ---- */
 
-static void prepare_options(struct elector *x)
+static void prepare_options(leasehold_options *o)
 {
-    leasehold_options *o = x->config->options;
     leasehold_options_set(o, "extended-events", "yes");
     /* This overrides the environment. Only the keeper knows when the work has stopped, so the release must wait for its report. */
     leasehold_options_set(o, "confirm-stop", "yes");
     o->command.always_reports = true;
-    o->command.rollout = x->rollout.settings.revision[0] ? &x->rollout : NULL;
-    o->command.once_every = x->job.tick.interval_us ? &x->job.tick : NULL;
 }
 
 bool elector_open(struct elector *x, const struct run_config *config, const struct job *job, int64_t now_ns, char message[MESSAGE_MAX])
@@ -562,7 +557,7 @@ bool elector_open(struct elector *x, const struct run_config *config, const stru
                            .job = *job };
     if (config->supervisor.warm) /* if CMD fails on standby, the leader need not be stopped */
         x->rollout.requests_from_ns = time_sum(now_ns, config->rollout.healthy_after_ns);
-    prepare_options(x);
+    prepare_options(config->options);
 
     int error = leasehold_service_open(&x->service, config->options);
     if (error < 0) {
@@ -570,6 +565,8 @@ bool elector_open(struct elector *x, const struct run_config *config, const stru
         copy(message, MESSAGE_MAX, *why ? why : leasehold_strerror(error));
         return false;
     }
+
+    service_attach_run(x->service, x->job.tick.interval_us ? &x->job.tick : NULL, config->rollout.revision[0] ? &x->rollout : NULL);
     return true;
 }
 

@@ -1,7 +1,5 @@
 #include "cli/run/once_every.h"
 
-#include "service/features/once_every.h"
-
 struct job job_begin(const struct run_config *c, int64_t now_ns, int64_t wall_us)
 {
     struct job j = { .tick = c->once_every };

@@ -7,6 +7,7 @@
 #include "base/bug.h"
 #include "base/time.h"
 #include "service_state/explain.h"
+#include "service/features/run.h"
 #include "service/group.h"
 #include "roster/leader_pod.h"
 #include "service/lock.h"

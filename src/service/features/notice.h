@@ -43,8 +43,6 @@ int notice_check(const leasehold_options *o, const char *identity, char message[
 /* Call this when the group begins. Removes a label that an earlier process of this Pod may have left. Like all functions below, it must be
  * called on the thread that runs the service. */
 void notice_begin(leasehold_group *g);
-/* Keeps the label off the Pod although the group is led, or ends that. The deletion cost still follows the term. Takes the mutex. */
-void notice_withhold_label(leasehold_group *g, bool is_withheld);
 /* The lease is renewed again after an outage of this length, in which the work went on (service/features/heirs.h). */
 void notice_outlived(leasehold_group *g, int64_t outage_ns);
 /* Call this when the service is freed. Cancels all requests at once. */

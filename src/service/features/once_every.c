@@ -9,7 +9,7 @@
 /* Returns NULL if the service runs no job. The tick is older than the election, so it learns only here who this candidate is. */
 static struct once_every *once_every_of(const leasehold_group *g)
 {
-    struct once_every *t = g->service->options->command.once_every;
+    struct once_every *t = g->service->tick;
     if (t) {
         t->own.nonce = election_nonce(&g->election);
         memcpy(t->own.by, election_identity(&g->election), sizeof t->own.by);

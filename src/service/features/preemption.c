@@ -75,7 +75,7 @@ static bool has_missed_renewal(leasehold_group *g, const struct record *record, 
 static void preemption_look(leasehold_group *g, json_t *object, const struct record *record)
 {
     struct preemption *o = &g->preemption;
-    if (g->service->options->command.once_every) /* a job cannot continue on another machine */
+    if (g->service->tick) /* a job cannot continue on another machine */
         return;
     if (election_state(&g->election) == ELECTION_LEADER)
         *o = (struct preemption){ 0 }; /* it leads again, so it owes no other leader peace */

@@ -30,7 +30,7 @@ struct survey {
 
 static struct rollout *rollout_of(const leasehold_group *g)
 {
-    return g->service->options->command.rollout;
+    return g->service->rollout;
 }
 
 static bool has_note(const leasehold_group *g)

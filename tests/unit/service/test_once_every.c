@@ -45,7 +45,7 @@ static struct call *begin(bool reruns, const char *confirm_stop)
     w = script_open("confirm-stop", confirm_stop);
     tick = (struct once_every){ .own = { .start_us = START_US, .result = ONCE_EVERY_RUNNING }, .interval_us = HOUR_US, .reruns = reruns };
     w->now.wall_ns = START_US * 1000;
-    w->s->options->command.once_every = &tick;
+    service_attach_run(w->s, &tick, NULL);
     g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     return script_take(w, "GET", "/leases/g");
 }
@@ -224,7 +224,7 @@ static void begin_outliving(int interval_s, int64_t start_us, const char *object
                                 .interval_us = interval_s * US_PER_S,
                                 .reruns = true };
     w->now.wall_ns = start_us * 1000;
-    w->s->options->command.once_every = &tick;
+    service_attach_run(w->s, &tick, NULL);
     w->s->options->command.long_lease_max_ns = once_every_long_lease_max_ns(&tick);
     g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     struct call *get = script_take(w, "GET", "/leases/g");

@@ -1,0 +1,36 @@
+/* The interface between `leasehold run` and the features of its service. Beyond the public API, src/cli/run may use only this header of the
+ * service; tests/layering.py checks that. Constant values go with the options instead (settings/traits.h).
+ *
+ * `run` owns the state of its job and of its revision. It sets what the headers of the rules leave to the caller, and reads the rest. The
+ * features change that state while the service is dispatched. Call all functions in the thread that dispatches it. */
+#ifndef LEASEHOLD_SERVICE_FEATURES_RUN_H
+#define LEASEHOLD_SERVICE_FEATURES_RUN_H
+
+#include <leasehold/leasehold.h>
+
+#include "service/features/once_every_rule.h"
+#include "service/features/rollout_rule.h"
+
+/* Switches on --once-every and --revision; NULL leaves one off. Call it before the first group is opened. The service borrows both until it
+ * is freed. */
+void service_attach_run(leasehold_service *s, struct once_every *tick, struct rollout *rollout);
+
+/* ---- --once-every ---- */
+
+/* Returns the time for once_every_wake(), by CLOCK_BOOTTIME. */
+int64_t once_every_acquired_by_ns(const leasehold_group *g);
+
+/* Sets the result that the release records. Call it before leasehold_group_work_stopped(). */
+void once_every_job_ended(leasehold_group *g, struct once_every *t, enum once_every_result result, int status);
+
+/* ---- --revision ---- */
+
+/* Reports whether the worker runs and passes its probes. `g` is any group of the service. */
+void rollout_set_passing(leasehold_group *g, bool passes);
+
+/* ---- --label-pod ---- */
+
+/* Keeps the label off the Pod although the group is led, or ends that. The deletion cost still follows the term. */
+void notice_withhold_label(leasehold_group *g, bool is_withheld);
+
+#endif
