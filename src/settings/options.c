@@ -89,6 +89,13 @@ int leasehold_options_set(leasehold_options *o, const char *name, const char *va
     return options_result(o, error < 0 ? error : store(o, (size_t)(setting - settings_table), parsed), message);
 }
 
+int options_set_duration(leasehold_options *o, enum setting_id id, int64_t ns)
+{
+    char text[SETTING_DURATION_MAX]; /* only to be shown */
+    setting_duration_text(ns, text);
+    return store(o, id, (struct setting_value){ .text = text, .number = ns });
+}
+
 int options_add(leasehold_options *o, enum setting_id id, const char *value)
 {
     const char *before = o->values[id].text;

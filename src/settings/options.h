@@ -233,6 +233,9 @@ int64_t options_number(const leasehold_options *o, enum setting_id id);
 /* Returns the kind of lock. */
 const struct dialect *options_dialect(const leasehold_options *o);
 
+/* Sets a duration that was computed from valid settings. Returns 0 or LEASEHOLD_ERR_MEMORY. */
+int options_set_duration(leasehold_options *o, enum setting_id id, int64_t ns);
+
 /* Adds a line to a setting of several lines, or labels to a selector. Returns what leasehold_options_set() returns. */
 int options_add(leasehold_options *o, enum setting_id id, const char *value);
 

@@ -111,21 +111,18 @@ static bool read_election(struct run_config *c, char message[FLAGS_MESSAGE_MAX])
 static bool prolong_term(struct run_config *c, char message[FLAGS_MESSAGE_MAX])
 {
     const struct {
-        const char *name;
+        enum setting_id id;
         int64_t ns;
     } durations[] = {
-        { "renew-deadline", c->election.renew_deadline_ns },
-        { "renew-interval", c->election.renew_interval_ns },
-        { "retry-period", c->election.retry_period_ns },
-        { "stop-timeout", time_min(c->election.stop_timeout_ns, SUPERVISOR_FREEZE_LEAD_NS) },
+        { SETTING_RENEW_DEADLINE, c->election.renew_deadline_ns },
+        { SETTING_RENEW_INTERVAL, c->election.renew_interval_ns },
+        { SETTING_RETRY_PERIOD, c->election.retry_period_ns },
+        { SETTING_STOP_TIMEOUT, time_min(c->election.stop_timeout_ns, SUPERVISOR_FREEZE_LEAD_NS) },
     };
 
-    for (size_t i = 0; i < sizeof durations / sizeof *durations; i++) {
-        char text[SETTING_DURATION_MAX];
-        setting_duration_text(durations[i].ns, text);
-        if (leasehold_options_set(c->options, durations[i].name, text) < 0)
-            return flags_error(message, "%s", leasehold_options_error(c->options));
-    }
+    for (size_t i = 0; i < sizeof durations / sizeof *durations; i++)
+        if (options_set_duration(c->options, durations[i].id, durations[i].ns) < 0)
+            return flags_error(message, "out of memory");
     return read_election(c, message);
 }
 
