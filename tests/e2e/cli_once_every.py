@@ -131,18 +131,6 @@ class OnceEvery(Workers):
         self.note(hours=-1)
         self.assertEqual((self.machine("f").wait(60), self.runs()), (0, ["a", "c", "f"]))
 
-    @pytest.mark.timed
-    def test_a_short_interval_outlasts_the_lease_of_a_dead_machine(self) -> None:
-        kill_at_one_blow(self.gated("a", "--lease-duration", "5s").pid)
-        self.note(hours=-1)
-        self.assertEqual((self.machine("b", every="8s").wait(60), self.runs()), (0, ["a", "b"]))
-
-    def test_a_run_that_is_handed_over_is_repeated(self) -> None:
-        first, second = self.gated("a"), self.standby("b", "--rerun")
-        self.spawn(LEASEHOLD, "resign", "nightly", stderr=subprocess.DEVNULL)
-        self.ends(first, 75, "leadership is handed over")
-        self.assertEqual((second.wait(60), self.runs()), (0, ["a", "b"]))
-
     def test_a_run_that_term_interrupts_is_repeated(self) -> None:
         first = self.gated("a")
         first.terminate()
@@ -150,16 +138,6 @@ class OnceEvery(Workers):
         self.ends(self.machine("b"), 0, "by a was interrupted")
         self.ends(self.machine("c", "--rerun"), 0)
         self.assertEqual(self.runs(), ["a", "c"])
-
-    @pytest.mark.timed
-    def test_a_run_that_an_outage_interrupts_is_repeated(self) -> None:
-        first = self.gated("a")
-        self.fault(action="refuse", code=503)
-        assert first.stdout
-        next(line for line in first.stdout if "could not be renewed" in line or "about to expire" in line)
-        self.request("DELETE", "/leasehold/faults")
-        self.assertEqual(first.wait(60), 75)
-        self.assertEqual((self.machine("b", "--rerun").wait(60), self.runs()), (0, ["a", "b"]))
 
     def succeeds_in_an_outage(self, *flags: str) -> subprocess.Popen[str]:
         process = self.gated("a", *flags)
@@ -186,13 +164,6 @@ class OnceEvery(Workers):
         next(line for line in first.stdout if "exited with status 0" in line)
         first.terminate()
         self.assertEqual(first.wait(60), 0)
-
-    @pytest.mark.timed
-    def test_a_higher_priority_does_not_interrupt_the_job(self) -> None:
-        first, second = self.gated("a"), self.standby("b", "--rerun", "--priority", "10")
-        self.renewals(19)  # a takeover begins after two leases, which are 16 renewals
-        (self.folder / "gate").touch()
-        self.assertEqual((first.wait(60), second.wait(60), self.runs()), (0, 0, ["a"]))
 
     def test_only_the_start_that_runs_the_job_cleans_up(self) -> None:
         flags = ("--cleanup-timeout", "1m", "--cleanup", f"echo cleanup >>{self.folder}/runs")

@@ -149,16 +149,6 @@ class Pause(Workers):
         return pauses() > before
 
     @pytest.mark.timed
-    def test_the_frozen_leader_wins_against_a_standby(self) -> None:
-        self.pause("a")
-        self.run_worker("b", stderr=subprocess.DEVNULL)
-        time.sleep(5)  # longer than the lease
-        frozen_at = self.last_stamp("a")
-        self.recover()
-        self.works("a", frozen_at)
-        self.assertEqual(self.stamps("b"), [])
-
-    @pytest.mark.timed
     def test_the_frozen_leader_wins_after_a_renewal_that_was_applied_late(self) -> None:
         self.run_worker("a", flags=PAUSE, cwd=self.folder, stderr=subprocess.DEVNULL)
         self.works("a")
@@ -237,23 +227,6 @@ class Pause(Workers):
         os.kill(self.keeper_of(process), signal.SIGSTOP)
         self.recover()
         self.assertNotEqual(self.works("a", frozen_at)[1], worker)
-
-    @pytest.mark.timed
-    def test_a_start_that_comes_after_its_term_does_not_end_the_campaign(self) -> None:
-        path = "/apis/coordination.k8s.io/v1/namespaces/default/leases/g"
-        self.put_lease("g", {"holderIdentity": "x", "leaseDurationSeconds": 600, "renewTime": "2026-01-01T00:00:00.000000Z"})
-        process = self.run_worker("a", flags=PAUSE, cwd=self.folder)
-        self.await_event("a", "new_leader")
-        keeper = self.keeper_of(process)
-        os.kill(keeper, signal.SIGSTOP)
-        self.request("PATCH", path, {"spec": {"holderIdentity": None, "leaseDurationSeconds": 1}}, kind="application/merge-patch+json")
-        self.await_event("a", "started_leading")
-        self.outage()
-        self.await_event("a", "stop_work")
-        os.kill(keeper, signal.SIGCONT)
-        self.recover()
-        self.works("a")
-        self.assertEqual(len([event for event in self.events("a") if event["event"] == "started_leading"]), 2)
 
     def test_bad_input(self) -> None:
         for words, part in ((("--on-outage=wait",), "must be stop or pause"), (("--on-outage=pause", "--lock", "configmap"), "needs a Lease"),

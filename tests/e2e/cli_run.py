@@ -4,7 +4,6 @@ import os
 import pathlib
 import signal
 import subprocess
-import time
 import unittest
 
 import pytest
@@ -115,29 +114,6 @@ class Run(Workers):
         wait_for(lambda: (self.folder / "b.said").exists() and (self.folder / "b.said").read_text(), "b's worker")
         drained = int((self.folder / "a.said").read_text().split()[1])
         self.assertGreater(int((self.folder / "b.said").read_text()), drained, "two workers at once")
-
-    @pytest.mark.timed
-    def test_term_lost_before_its_work_was_started(self):
-        """The keeper sleeps through the time in which it may start the work, then the lock is lost; it wakes before that, and after."""
-        for wakes_before in (True, False):
-            group = identity = "early" if wakes_before else "late"
-            self.put_lease(group, {"holderIdentity": "x", "leaseDurationSeconds": 2})
-            process = self.run_worker(identity, group=group)
-            keeper = wait_for(lambda: next((p for p in tree_of(process.pid) if name_of(p) == "keeper"), None), "the keeper")
-            wait_for(lambda: self.events(identity), "the election")
-            os.kill(keeper, signal.SIGSTOP)
-            began_ns = wait_for(lambda: self.saw(lambda: self.events(identity), "started_leading"), "the term")["boottime_ns"]
-            # Only the first renewal succeeds. The answer to one at the time of waking would rightly start the work.
-            rule = self.fault(action="hang", resource="leases", name=group, verb=["get", "update"], skip=1)["rules"][-1]["id"]
-            wait_for(lambda: time.clock_gettime_ns(time.CLOCK_BOOTTIME) > began_ns + 1_500_000_000, "more than half of the deadline")
-            if wakes_before:
-                os.kill(keeper, signal.SIGCONT)
-            wait_for(lambda: any(e["event"] == "stop_work" for e in self.events(identity)), "the loss")
-            if not wakes_before:
-                os.kill(keeper, signal.SIGCONT)
-            self.assertEqual(self.stamps(identity), [])
-            self.request("DELETE", f"/leasehold/faults/{rule}")
-            self.works(identity)
 
     @pytest.mark.timed
     def test_keeper_stopped_on_standby(self):

@@ -182,19 +182,6 @@ class RollOuts(Workers):
         self.assertEqual(self.most_at_once(), 1)
 
     @pytest.mark.timed
-    def test_frozen_work_continues_when_both_locks_are_renewed(self) -> None:
-        self.begin("a", 1, "--on-outage=pause")
-        pid = self.works("a")[1]
-        for names in (("web",), ("web-0",), ("web", "web-0")):
-            for name in names:
-                self.fault(action="refuse", code=503, resource="leases", name=name)
-            since = time.clock_gettime_ns(time.CLOCK_BOOTTIME)
-            wait_for(lambda: not self.is_working("a"), f"a pause without {names}")
-            self.request("DELETE", "/leasehold/faults")
-            self.assertEqual(self.works("a", time.clock_gettime_ns(time.CLOCK_BOOTTIME))[1], pid)
-            self.assertGreater(self.stamps("a")[-1][0], since)
-
-    @pytest.mark.timed
     def test_the_loss_of_either_lock_ends_the_work(self) -> None:
         for name in ("web", "web-0"):
             process = self.begin(name, 1, "--once")

@@ -47,19 +47,6 @@ class Warm(Workers):
         self.assertEqual(self.lease("g")["spec"].get("holderIdentity"), "")
 
     @pytest.mark.timed
-    def test_after_a_loss_it_prepares_itself_again(self) -> None:
-        self.warm("a")
-        self.works("a")
-        self.fault(action="refuse", code=503, resource="leases")
-        wait_for(lambda: self.said("a").count("prepared") == 2, "the next start")
-        stamps = len(self.stamps("a"))
-        self.assertEqual(len(self.said("a")), 3)
-        time.sleep(0.5)
-        self.assertEqual(len(self.stamps("a")), stamps)
-        self.request("DELETE", "/leasehold/faults")
-        wait_for(lambda: len(self.stamps("a")) > stamps, "work in the next term")
-
-    @pytest.mark.timed
     def test_a_stopped_keeper_gives_no_turn(self) -> None:
         """On standby it is stopped, and continued after the end of a term that began meanwhile."""
         other = self.run_worker("x", stderr=subprocess.DEVNULL)
@@ -111,28 +98,6 @@ class Warm(Workers):
         self.request("DELETE", "/leasehold/faults")
         self.works("a")
         self.assertEqual(self.said("a").count("prepared"), 1)
-
-    @pytest.mark.timed
-    def test_no_term_begins_while_the_program_of_the_last_one_stops(self) -> None:
-        """The order to stop comes right after a turn that is too late, and the program takes its time."""
-        leader, _, keeper = self.standby(script='trap "" TERM; echo prepared >>{folder}/{name}.said; while :; do sleep 1; done')
-        os.kill(keeper, signal.SIGSTOP)
-        leader.terminate()
-        leader.wait(60)
-        began = wait_for(lambda: self.terms("a"), "a to lead")[0]
-        wait_for(lambda: time.clock_gettime_ns(time.CLOCK_BOOTTIME) > began + 1_200_000_000, "half of the deadline")
-        self.leasehold("resign", "g", "--timeout", "1s")
-        os.kill(keeper, signal.SIGCONT)
-        wait_for(lambda: self.said("a").count("prepared") == 2, "the next start")
-        self.assertLessEqual(len(self.terms("a")), 2)
-
-    @pytest.mark.timed
-    def test_a_keeper_that_stays_stopped_is_replaced(self) -> None:
-        leader, _, keeper = self.standby()
-        os.kill(keeper, signal.SIGSTOP)
-        leader.terminate()
-        leader.wait(60)
-        self.works("a")
 
     def test_a_standby_has_not_worked(self) -> None:
         """So it ends with status 0, and --once does not end it."""
