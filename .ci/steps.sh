@@ -28,7 +28,7 @@ start() { # PRIORITY STEP...
     done
 }
 in_background() { start lowest "$@"; }
-beside() { start normal "$@"; } # for steps that only wait
+beside() { start normal "$@"; }
 
 # With autogroups, Linux divides the processors among sessions first, and a priority counts only within a session. So the session gets the
 # lowest priority, too.
