@@ -4,7 +4,7 @@ add_library(module_run STATIC copy.c fake_keeper.c network.c stage.c)
 target_link_libraries(module_run PUBLIC module_testing module_cli PkgConfig::CMOCKA)
 target_compile_options(module_run PRIVATE -O1) # it runs at each step
 
-leasehold_unit_test(run seeds)
+leasehold_unit_test(run seeds LONG)
 leasehold_unit_test(run stories)
 if(LEASEHOLD_ALL_TESTS AND NOT LEASEHOLD_SANITIZE)
   add_test(NAME unit/run/seeds_long COMMAND test_run_seeds 3000 1000)

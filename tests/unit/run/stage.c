@@ -13,10 +13,6 @@
 
 enum { ROUNDS_MAX = 200 }; /* at one time: more mean that a copy never comes to rest */
 
-#define EACH_RUNNING(c, s)                                                                                                                 \
-    for (__typeof__(&(s)->copies[0]) c = (s)->copies; (c) < (s)->copies + STAGE_COPIES_MAX; (c)++)                                         \
-        if ((c)->runs)
-
 void stage_expect(const struct stage *s, bool holds, const char *text, int line)
 {
     if (!holds)
@@ -42,8 +38,9 @@ void stage_open(struct stage *s)
 
 void stage_close(struct stage *s)
 {
-    EACH_RUNNING(c, s)
-    copy_kill(c);
+    for (struct copy *c = s->copies; c < s->copies + STAGE_COPIES_MAX; c++)
+        if (c->runs)
+            copy_kill(c);
     s->server = leasehold_service_unref(s->server);
 }
 
@@ -114,8 +111,9 @@ struct record stage_record(const struct stage *s, const struct copy *c)
 int stage_workers(const struct stage *s)
 {
     int count = 0;
-    EACH_RUNNING(c, s)
-    count += fake_keeper_works(&c->keeper);
+    for (const struct copy *c = s->copies; c < s->copies + STAGE_COPIES_MAX; c++)
+        if (c->runs)
+            count += fake_keeper_works(&c->keeper);
     return count;
 }
 
@@ -128,14 +126,14 @@ static void excuse_survivors(struct stage *s)
     bool is_server_down = w->cut || w->hangs || w->refuses;
     host_leave(w);
 
-    EACH_RUNNING(c, s)
-    {
-        bool cannot_renew = is_server_down || c->is_cut_from_server || c->is_elector_stalled || c->is_keeper_stalled;
-        if (!c->keeper.process.exists)
-            c->may_outrun_lease = false;
-        else if (c->program.is_out_of_reach && (cannot_renew || c->elector.lease_set.urgency >= LEASE_SET_AFTER_LOSS))
-            c->may_outrun_lease = true;
-    }
+    for (struct copy *c = s->copies; c < s->copies + STAGE_COPIES_MAX; c++)
+        if (c->runs) {
+            bool cannot_renew = is_server_down || c->is_cut_from_server || c->is_elector_stalled || c->is_keeper_stalled;
+            if (!c->keeper.process.exists)
+                c->may_outrun_lease = false;
+            else if (c->program.is_out_of_reach && (cannot_renew || c->elector.lease_set.urgency >= LEASE_SET_AFTER_LOSS))
+                c->may_outrun_lease = true;
+        }
 }
 
 static bool needs_lease(const struct copy *c)
@@ -156,11 +154,11 @@ static bool takes_place_of(const struct copy *c, const struct copy *other)
 
 static void check_one_worker(const struct stage *s, const struct copy *c)
 {
-    EACH_RUNNING(other, s)
-    {
-        bool is_second_worker = other != c && needs_lease(other) && takes_place_of(c, other);
-        STAGE_EXPECT(s, !is_second_worker);
-    }
+    for (const struct copy *other = s->copies; other < s->copies + STAGE_COPIES_MAX; other++)
+        if (other->runs) {
+            bool is_second_worker = other != c && needs_lease(other) && takes_place_of(c, other);
+            STAGE_EXPECT(s, !is_second_worker);
+        }
 }
 
 static void check_lock(const struct stage *s, const struct copy *c, const struct place *place)
@@ -172,17 +170,17 @@ static void check_lock(const struct stage *s, const struct copy *c, const struct
 
 static void check_work(const struct stage *s)
 {
-    EACH_RUNNING(c, s)
-    {
-        if (!needs_lease(c))
-            continue;
-        check_one_worker(s, c);
-        if (s->has_foreign_writes)
-            continue;
-        check_lock(s, c, &c->places[copy_group(c)]);
-        if (needs_base_group(c))
-            check_lock(s, c, &c->places[c->line.config.group_count]);
-    }
+    for (const struct copy *c = s->copies; c < s->copies + STAGE_COPIES_MAX; c++)
+        if (c->runs) {
+            if (!needs_lease(c))
+                continue;
+            check_one_worker(s, c);
+            if (s->has_foreign_writes)
+                continue;
+            check_lock(s, c, &c->places[copy_group(c)]);
+            if (needs_base_group(c))
+                check_lock(s, c, &c->places[c->line.config.group_count]);
+        }
 }
 
 static void check_answers(const struct stage *s, const struct copy *c)
@@ -213,21 +211,24 @@ static void step(struct stage *s)
     network_step(s);
     leasehold_testing_advance(s->server, STAGE_STEP_MS * NS_PER_MS);
     s->now_ms += STAGE_STEP_MS;
-    EACH_RUNNING(c, s)
-    copy_advance(c);
+    for (struct copy *c = s->copies; c < s->copies + STAGE_COPIES_MAX; c++)
+        if (c->runs)
+            copy_advance(c);
 
     bool is_busy = true;
     for (int round = 0; is_busy; round++) {
         STAGE_EXPECT(s, round < ROUNDS_MAX);
         is_busy = false;
-        EACH_RUNNING(c, s)
-        is_busy = copy_turn(c) || is_busy;
+        for (struct copy *c = s->copies; c < s->copies + STAGE_COPIES_MAX; c++)
+            if (c->runs)
+                is_busy = copy_turn(c) || is_busy;
         if (has_store_changed(s) || is_busy)
             check_work(s);
     }
 
-    EACH_RUNNING(c, s)
-    check_answers(s, c);
+    for (struct copy *c = s->copies; c < s->copies + STAGE_COPIES_MAX; c++)
+        if (c->runs)
+            check_answers(s, c);
 }
 
 void stage_run(struct stage *s, int ms)
