@@ -56,7 +56,7 @@ def main() -> int:
     options = parser.parse_args()
     begin, failed = time.monotonic(), []
     if "judges" in options.only:
-        good, said = output_of(sys.executable, HERE / "judges.py")
+        good, said = output_of(HERE.parent / "pytest", "-q", HERE / "judges.py")
         print(said, end="", flush=True)
         failed += [] if good else ["judges"]
     # Some compile and compute, one after the other; some wait for leases meanwhile.

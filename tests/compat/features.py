@@ -15,36 +15,36 @@ from typing import Any
 from injected import application, inject, pod_of
 from routes import get, metrics
 from shapes import Tree, merge, shape
+from support.candidate import json_lines, run_command
 from support.process import kill_at_one_blow, wait_for, whole_lines
 from support.server import free_port, free_ports
-from world import World
+from world import Started, World
 
-SHORT = ("--lease-duration", "4s", "--renew-deadline", "2s", "--renew-interval", "500ms", "--retry-period", "500ms")
 LONG = ("--lease-duration", "10m", "--renew-deadline", "5m", "--renew-interval", "1s", "--retry-period", "1s")
+PAUSES_SOON = ("--lease-duration", "10m", "--renew-deadline", "2s", "--renew-interval", "500ms", "--retry-period", "500ms")
 BY_CHANCE = ("log", "warning", "server_unreachable", "server_reachable")
 PREPARES = 'env >{0}.prepares; token=$({1} wait-turn) || exit 9; echo "$token" >{0}.token; exec sleep 1000'
 
 
-class Run:
+class Run(Started):
     """`run` with its events and its log in JSON."""
 
     def __init__(self, w: World, binary: pathlib.Path, group: str, name: str, *words: object) -> None:
-        self.group, self.events, self.log = group, w.folder / f"{name}.events", w.folder / f"{name}.log"
-        with open(self.log, "wb") as log:
-            self.process = w.spawn(binary, "run", group, "--identity", name, "--events", self.events, "-o", "json", *words, stderr=log)
+        end = words.index("--")
+        super().__init__(w, name, run_command(binary, group, name, w.folder, *words[:end], worker=words[end + 1 :]))
 
-    @staticmethod
-    def lines(path: pathlib.Path) -> list[Any]:
-        return [json.loads(line) for line in path.read_text().split("\n")[:-1]] if path.exists() else []
+    def log(self) -> list[Any]:
+        return json_lines(self.log_path)
 
-    def sees(self, event: str) -> None:
-        wait_for(lambda: any(line.get("event") == event for path in (self.events, self.log) for line in self.lines(path)), f"{event} of {self.group}")
+    def reports(self, event: str) -> None:
+        """Waits for it among the events or in the log."""
+        wait_for(lambda: any(line.get("event") == event for line in self.events() + self.log()), lambda: f"{event} of\n{self.tell()}")
 
     def kinds(self) -> dict[str, Tree]:
         """The fields of each kind of event and of line, but for those that come by chance."""
         result: dict[str, dict[str, Tree]] = {}
-        for source, path in (("event", self.events), ("log", self.log)):
-            for line in [line for line in self.lines(path) if line["event"] not in BY_CHANCE]:
+        for source, lines in (("event", self.events()), ("log", self.log())):
+            for line in [line for line in lines if line["event"] not in BY_CHANCE]:
                 merge(result.setdefault(f"{source}: {line['event']}", {}), shape(line))
         return dict(result)
 
@@ -78,13 +78,13 @@ def warm(w: World, binary: pathlib.Path) -> Tree:
     a = Run(w, binary, "warm", "warm-a", *words["a"])
     wait_for((w.folder / "warm-a.token").exists, "the turn of a")
     b = Run(w, binary, "warm", "warm-b", *words["b"])
-    b.sees("worker_prepared")
-    b.sees("standing_by")
+    b.reports("worker_prepared")
+    b.reports("standing_by")
     a.process.terminate()
     code = a.process.wait(60)
     wait_for(lambda: whole_lines(w.folder / "warm-b.token"), "the turn of b")
-    b.sees("started_leading")
-    b.sees("worker_started")
+    b.reports("started_leading")
+    b.reports("worker_started")
     token = (w.folder / "warm-b.token").read_text()
     return {"exit code after TERM": code, "environment of CMD": names_in(w.folder / "warm-a.prepares"), "lines": b.kinds(),
             "wait-turn prints": "the token" if re.fullmatch(r"\d+\n", token) else token,
@@ -95,27 +95,27 @@ def check(w: World, binary: pathlib.Path) -> Tree:
     """A check that fails for as long as a worker runs."""
     seen = w.folder / "check.env"
     command = f"env >{seen}.part; mv {seen}.part {seen}; test $LEASEHOLD_WORKER = stopped"
-    run = Run(w, binary, "check", "check-a", "--check", command, "--check-interval", "200ms", *SHORT, "--", "sleep", "1000")
-    run.sees("stopped_leading")
-    run.sees("worker_ended")
+    run = Run(w, binary, "check", "check-a", "--check", command, "--check-interval", "200ms", *LONG, "--", "sleep", "1000")
+    run.reports("stopped_leading")
+    run.reports("worker_ended")
     wait_for(seen.exists, "a check that has not timed out")
-    reasons: dict[str, Tree] = {str(line["reason"]): "" for line in run.lines(run.log) if line["event"] == "worker_stopping"}
-    once = w.run(binary, "run", "check-once", "--once", "--check", "false", "--check-interval", "100ms", *SHORT, "--", "sleep", "1000")
+    reasons: dict[str, Tree] = {str(line["reason"]): "" for line in run.log() if line["event"] == "worker_stopping"}
+    once = w.run(binary, "run", "check-once", "--once", "--check", "false", "--check-interval", "100ms", *LONG, "--", "sleep", "1000")
     return {"lines": run.kinds(), "reasons": reasons, "environment of the check": names_in(seen), "exit code with --once": once.returncode}
 
 
 def pause(w: World, binary: pathlib.Path) -> Tree:
     """The server rejects renewals for a while."""
     status = w.folder / "pause.status"
-    run = Run(w, binary, "pause", "pause-a", "--on-outage=pause", "--status-file", status, *SHORT, "--", "sleep", "1000")
-    run.sees("worker_started")
+    run = Run(w, binary, "pause", "pause-a", "--on-outage=pause", "--status-file", status, *PAUSES_SOON, "--", "sleep", "1000")
+    run.reports("worker_started")
     w.request("POST", "/leasehold/faults", {"action": "refuse", "code": 503, "resource": "leases", "name": "pause"})
-    run.sees("paused")
+    run.reports("paused")
     wait_for(lambda: json.loads(status.read_text())["state"] == "paused", "the status file")
     fields = shape(json.loads(status.read_text()))
     w.request("DELETE", "/leasehold/faults")
-    run.sees("resumed")
-    run.sees("worker_resumed")
+    run.reports("resumed")
+    run.reports("worker_resumed")
     return {"lines": run.kinds(), "status file": dict(fields)}
 
 
@@ -123,7 +123,7 @@ def release(w: World, binary: pathlib.Path) -> Tree:
     """A candidate is killed with its worker; then its lease is released, once."""
     lock = w.folder / "release.lock"
     run = Run(w, binary, "release", "release-a", "--local-lock", lock, *LONG, "--", "sleep", "1000")
-    run.sees("worker_started")
+    run.reports("worker_started")
     words = (binary, "release", "release", "--local-lock", lock, "--children-hold-lock")
     alive = w.run(*words)
     wait_for(lambda: "token" in str(w.request("GET", "/apis/coordination.k8s.io/v1/namespaces/default/leases/release")), "the first renewal")
@@ -146,7 +146,7 @@ def revision(w: World, binary: pathlib.Path) -> Tree:
     code = Run(w, binary, "revision", "revision-b", *words).process.wait(60)
     wait_for(lambda: status_of(w, binary, "revision").get("revision") == "good", "the proven revision to lead again")
 
-    Run(w, binary, "revision", "revision-c", *words).sees("standing_by")
+    Run(w, binary, "revision", "revision-c", *words).reports("standing_by")
     status = status_of(w, binary, "revision")
     return {"exit code after a failed trial": code, "/readyz without a proof": wait_for(lambda: get(f"http://127.0.0.1:{bad}/readyz")[0], "an answer"),
             "status": dict(shape(status)), "state of the trial": status["trials"][0]["state"]}
@@ -158,7 +158,7 @@ def probes(w: World, binary: pathlib.Path) -> Tree:
     for name in ("startup-probe", "liveness-probe"):
         run = Run(w, binary, name, name, f"--{name}={probe}", *LONG, "--", "sleep", "1000")
         code = run.process.wait(60)
-        result[name] = {"exit code": code, "reasons": {line["reason"]: "" for line in run.lines(run.log) if line["event"] == "worker_stopping"}}
+        result[name] = {"exit code": code, "reasons": {line["reason"]: "" for line in run.log() if line["event"] == "worker_stopping"}}
     return result
 
 
@@ -177,7 +177,7 @@ def outlive(w: World, binary: pathlib.Path) -> Tree:
     key.write_text("0123456789abcdef")
     w.run(binary, "run", "outlive", "--", "true")  # creates the Lease
     words = ("--outlive=1h", f"--outlive-key-file={key}", "--outlive-address=127.0.0.1:0", "--lease-duration=10m", "--renew-deadline=15s")
-    Run(w, binary, "outlive", "outlive-a", *words, f"--http=127.0.0.1:{port}", "--", "sleep", "1000").sees("worker_started")
+    Run(w, binary, "outlive", "outlive-a", *words, f"--http=127.0.0.1:{port}", "--", "sleep", "1000").reports("worker_started")
     Run(w, binary, "outlive", "outlive-b", *words, "--", "sleep", "1000")
     wait_for(lambda: status_of(w, binary, "outlive").get("heirs"), "an heir", every_s=0.5)
     return {"status": dict(shape(status_of(w, binary, "outlive"))), "metrics": metrics(get(f"http://127.0.0.1:{port}/metrics")[2])}

@@ -8,12 +8,12 @@ from __future__ import annotations
 
 import concurrent.futures
 import json
-import subprocess
 import sys
 
-from world import Version, World, versions, world
+from world import Started, Version, World, versions, world
 
-from support.overlap import Stamps, overlap  # isort: skip
+from support.candidate import run_command  # isort: skip
+from support.overlap import Stamps, overlap
 from support.process import wait_for
 
 KEY = "quarkus.camel.cluster.kubernetes"
@@ -37,20 +37,19 @@ class Group:
     def __init__(self, w: World, new: Version, text: str) -> None:
         self.w, self.new, self.file, self.stamps = w, new, w.folder / "settings", Stamps(w.folder / "stamps")
         self.file.write_text(text)
-        self.candidates: list[subprocess.Popen[bytes]] = []
+        self.candidates: list[Started] = []
 
     def roll_out(self, version: Version, resigns: bool = False) -> None:
         """Starts a candidate. When it knows the leader, ends the one before it."""
         number = len(self.candidates)
-        events = self.w.folder / f"{number}.events"
-        self.candidates.append(self.w.spawn(version.leasehold, "run", "g", "--config", self.file, "--identity", f"c{number}", "--events", events,
-                                            "-o", "json", "--", self.new.build / "stamper", self.stamps.path))
-        wait_for(lambda: events.exists() and '"new_leader"' in events.read_text(), "a leader")
+        command = run_command(version.leasehold, "g", f"c{number}", self.w.folder, "--config", self.file, worker=(self.new.build / "stamper", self.stamps.path))
+        self.candidates.append(Started(self.w, f"c{number}", command, stderr=self.w.log))
+        self.candidates[-1].sees("new_leader")
         if resigns:
             answer = self.w.run(self.new.leasehold, "resign", "g", "--config", self.file)
             assert answer.stdout == f"c{number}\n", answer
         if number:
-            self.w.end(self.candidates[-2])
+            self.candidates[-2].close()
         wait_for(lambda: len(self.stamps.read()) > number, "the next worker")
 
     def lock(self, version: Version, *group: str) -> tuple[str, str]:

@@ -16,7 +16,7 @@ from collections.abc import Callable
 
 from support.overlap import Stamps, boottime, overlap
 from support.process import kill_at_one_blow, name_of, signal_all, tree_of, wait_for
-from world import ROOT, Version, World, versions, world
+from world import ROOT, Started, Version, World, versions, world
 
 LOCKS = ("lease", "configmap")
 # A lease that nobody here waits out: whoever leads within PATIENCE_S has understood the other version's record.
@@ -26,17 +26,18 @@ SHORT = ("--lease-duration", "5s", "--renew-deadline", "3s", "--renew-interval",
 AT_ONCE = 8
 
 
-class Candidate:
+class Candidate(Started):
     """`leasehold run` of one version, with a worker that stamps a file while it lives."""
 
     def __init__(self, w: World, version: Version, stamper: pathlib.Path, lock: str, settings: tuple[str, ...], *more: str, script: str = "") -> None:
         self.version, self.identity = version, version.name
-        self.stamps = Stamps(w.folder / f"{self.identity}.stamps")
-        worker = ("sh", "-c", f"{script} exec {stamper} {self.stamps.path}") if script else (stamper, self.stamps.path)
-        self.process = w.spawn(version.leasehold, "run", "g", "--identity", self.identity, "--lock", lock, *settings, *more, "--", *worker)
+        self.stretches = Stamps(w.folder / f"{self.identity}.stamps")
+        worker = ("sh", "-c", f"{script} exec {stamper} {self.stretches.path}") if script else (stamper, self.stretches.path)
+        command = (version.leasehold, "run", "g", "--identity", self.identity, "--lock", lock, *settings, *more, "--", *worker)
+        super().__init__(w, self.identity, command, stderr=w.log)
 
     def workers(self) -> int:
-        return len(self.stamps.read())
+        return len(self.stretches.read())
 
     def works(self, count: int = 1) -> None:
         wait_for(lambda: self.workers() >= count, f"worker {count} of the {self.version.name} version")
@@ -60,13 +61,13 @@ class Case:
         """`more` and `script` are for both."""
         leader = self.stands(self.first, settings, *more, script=script.format(self.first.leasehold))
         leader.works()
-        events = self.w.folder / "standby.events"
+        events = self.w.folder / f"{self.second.name}.events"
         standby = self.stands(self.second, settings, *more, *of_standby, "--events", str(events), "-o", "json", script=script.format(self.second.leasehold))
-        wait_for(lambda: events.exists() and '"new_leader"' in events.read_text(), "the standby to know the leader")
+        standby.sees("new_leader")
         return leader, standby
 
     def never_two(self) -> None:
-        stretches = [(first, last) for candidate in self.stood for _, first, last, _ in candidate.stamps.read()]
+        stretches = [(first, last) for candidate in self.stood for _, first, last, _ in candidate.stretches.read()]
         assert len(stretches) >= 2, "one worker proves nothing"
         assert overlap(stretches) == 0.0, f"two workers lived at once for {overlap(stretches):.3f} s"
 
@@ -164,9 +165,9 @@ def paused(case: Case) -> None:
     leader, standby = case.pair(SHORT, "--on-outage=pause")
     case.w.request("POST", "/leasehold/faults", {"action": "refuse", "code": 503})
     time.sleep(7)
-    frozen = leader.stamps.read()[-1][2]
+    frozen = leader.stretches.read()[-1][2]
     case.w.request("DELETE", "/leasehold/faults")
-    wait_for(lambda: standby.workers() or leader.stamps.read()[-1][2] > frozen, "work after the outage")
+    wait_for(lambda: standby.workers() or leader.stretches.read()[-1][2] > frozen, "work after the outage")
     leader.process.send_signal(signal.SIGTERM)
     standby.works()
 
@@ -213,7 +214,7 @@ def outlived(case: Case) -> None:
     time.sleep(2)  # for its first promise
     case.w.request("POST", "/leasehold/faults", {"action": "refuse", "code": 503})
     lease_ends = boottime() + 5
-    wait_for(lambda: leader.stamps.read()[-1][2] > lease_ends, "work beyond the short lease")
+    wait_for(lambda: leader.stretches.read()[-1][2] > lease_ends, "work beyond the short lease")
     case.w.request("DELETE", "/leasehold/faults")
     kill_at_one_blow(leader.process.pid)
     standby.works()

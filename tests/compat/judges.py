@@ -1,14 +1,8 @@
-#!/usr/bin/env python3
-"""The judges see what they are there for: each break is reported, and what is only added is not.
-
-Usage: judges.py
-"""
+"""The judges see what they are there for: each break is reported, and what is only added is not."""
 from __future__ import annotations
 
-import io
 import pathlib
 import subprocess
-import sys
 import tempfile
 import unittest
 
@@ -106,11 +100,3 @@ class Surface(unittest.TestCase):
     def test_the_shape_of_an_object(self) -> None:
         self.assertEqual(shape({"a": None, "b": [{"c": True, "d": 1.5}], "e": []}),
                          {"a": [], "b": ["array"], "b[]": ["object"], "b[].c": ["boolean"], "b[].d": ["number"], "e": ["array"]})
-
-
-if __name__ == "__main__":
-    said = io.StringIO()
-    result = unittest.TextTestRunner(stream=said).run(unittest.defaultTestLoader.loadTestsFromModule(sys.modules["__main__"]))
-    good = result.wasSuccessful() and result.testsRun > 0
-    print("judges: each break that is made on purpose is reported" if good else f"judges: {said.getvalue()}")
-    sys.exit(0 if good else 1)

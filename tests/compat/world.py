@@ -11,9 +11,10 @@ import pathlib
 import signal
 import subprocess
 import tempfile
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
+from support.candidate import Candidate
 from support.process import PATIENCE_S, end, signal_all, tree_of
 from support.server import DevServer
 
@@ -104,6 +105,14 @@ class World:
     def last_words(self) -> str:
         """The end of what all processes here said on stderr."""
         return (self.folder / "log").read_text(errors="replace")[-2000:]
+
+
+class Started(Candidate):
+    """A candidate that ends with the world."""
+
+    def __init__(self, w: World, name: str, command: Iterable[object], **popen: Any) -> None:
+        super().__init__(name, w.folder, command, env=w.environment, **popen)
+        w.ends.callback(self.close)
 
 
 @contextlib.contextmanager
