@@ -10,8 +10,7 @@ import subprocess
 import time
 
 from interop import electors, stages_world
-from interop.camel_control import PODS, create_pod
-from interop.electors import Stand
+from interop.electors import PODS, Stand, create_pod
 from interop.realserver import NAMESPACE, RESTRICTED
 from interop.stages_world import SECOND, Stint, boot_ns
 from support.process import die_with_parent, tree_of, wait_for
@@ -21,7 +20,7 @@ DEFAULTS = (15, 10, 2)  # lease duration, renew deadline and retry period, in se
 WORKS_NS = SECOND // 5  # a worker that stamped within this time works
 
 
-class Candidate(stages_world.Candidate):
+class Candidate(stages_world.Program):
     """One program that stands for a lock, with all that it has started."""
 
     kind = command = None  # its name in tables, and a function of electors
@@ -36,7 +35,7 @@ class Candidate(stages_world.Candidate):
         stand = Stand(name, self.kubeconfig, fleet.lock, *fleet.settings, fleet.stamper, fleet.folder / f"{name}.stamps" if fleet.has_stamps else None)
         command = self.command(stand)
         self.begun_ns = boot_ns()
-        super().__init__(name, fleet.folder, {}, command)
+        super().__init__(name, fleet.folder, command)
 
     def write_kubeconfig(self, name):
         direct = self.fleet.server.kubeconfig(RESTRICTED)
@@ -74,7 +73,7 @@ class Candidate(stages_world.Candidate):
 
     def worker(self):
         """The process that stamped last."""
-        return int(self.stamps()[-1][1])
+        return self.stamps()[-1][1]
 
     def leave(self):
         """Asked to end, and waited for."""
@@ -306,7 +305,7 @@ class Fleet:
     def stamp_after(self, at):
         """The first (boot_ns, worker) after that time, of any work."""
         stamps = (c.stamps() for c in self.candidates)
-        return min((found[i] for found in stamps if (i := bisect.bisect_right(found, (at, "~"))) < len(found)), default=None)
+        return min((found[i] for found in stamps if (i := bisect.bisect_left(found, (at + 1,))) < len(found)), default=None)
 
     def tell(self, missing):
         return "\n".join([f"{missing} of {self.lock}", *(candidate.tell() for candidate in self.candidates)])

@@ -24,6 +24,7 @@ import critical_path
 import results
 from crowd import OURS, Crowd, World
 from interop.realserver import RealServer
+from support.candidate import Candidate
 from support.process import die_with_parent, name_of, tree_of, wait_for
 
 PATIENCE_S = 60
@@ -35,28 +36,27 @@ WHOLE = 4  # handovers without strace for each one with it
 GROUPS, PERF_S, PERF_LINES = 1000, 10, 25
 
 
-class Candidate:
+class Profiled(Candidate):
     """`leasehold run` with a worker that stamps, under strace where `traced`."""
 
     def __init__(self, bench, name, lock, traced=False):
-        self.name, self.trace, self.stamps = name, bench.folder / f"{name}.strace", bench.folder / f"{name}.stamps"
+        self.trace = bench.folder / f"{name}.strace"
         tracer = [*critical_path.TRACE, "-o", self.trace] if traced else []
-        command = [bench.build / "leasehold", "run", lock, "--identity", name, "--", bench.build / "stamper", self.stamps]
+        command = [bench.build / "leasehold", "run", lock, "--identity", name, "--", bench.build / "stamper", bench.folder / f"{name}.stamps"]
         environment = {key: value for key, value in os.environ.items() if not key.startswith(("LEASEHOLD_", "KUBE", "POD_"))}
-        self.process = subprocess.Popen([*map(str, tracer + command)], env=dict(environment, KUBECONFIG=str(bench.server.kubeconfig())), stdin=subprocess.DEVNULL,
-                                        stderr=subprocess.DEVNULL, preexec_fn=die_with_parent)
-        self.traced = traced
+        super().__init__(name, bench.folder, tracer + command, env=dict(environment, KUBECONFIG=str(bench.server.kubeconfig())),
+                         stderr=subprocess.DEVNULL, preexec_fn=die_with_parent)
 
     def pids(self):
         """By name: leasehold, keeper, elector, and the worker's."""
         return {name_of(pid): pid for pid in tree_of(self.process.pid) if name_of(pid) != "strace"}
 
     def works(self):
-        return self.stamps.exists() and self.stamps.stat().st_size > 0
+        return bool(self.stamps())
 
     def first_stamp(self):
         """As time.time()."""
-        since_boot = int(self.stamps.read_text().split()[0]) / 1e9
+        since_boot = self.stamps()[0][0] / 1e9
         return since_boot + time.time() - time.clock_gettime(time.CLOCK_BOOTTIME)
 
     def leave(self):
@@ -72,14 +72,14 @@ def candidates(bench, lock, traced=False):
     started = []
 
     def add():
-        started.append(Candidate(bench, f"{lock}-{len(started)}", lock, traced))
+        started.append(Profiled(bench, f"{lock}-{len(started)}", lock, traced))
         return started[-1]
 
     try:
         yield add
     finally:
         for candidate in started:
-            if candidate.process.poll() is None:
+            if candidate.alive():
                 candidate.leave()
             candidate.process.wait(PATIENCE_S)
 

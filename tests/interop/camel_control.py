@@ -1,42 +1,37 @@
-#!/usr/bin/env python3
 """Released Camel holds a lock on the real server: standing against it is refused with a sentence, and nothing is written into it.
-
-    tests/python tests/interop/camel_control.py --build build/release
 
 Its rule has no time in it: its holder leads as long as its Pod lives. Here it makes a lock of each kind, ours stand against it (the
 program, the events for scripts, the library), it is killed, and the lock stays as it was, however old it grows. What the sentence
 says to do then frees it. The real server keeps account of who wrote which field; the embedded one does not.
 """
-import argparse
 import json
 import pathlib
 import subprocess
-import sys
 import time
 import unittest
 
+import pytest
 from interop import stages_world
 from interop.dev_clients import java
+from interop.electors import create_pod
 from interop.realserver import NAMESPACE, REPOSITORY, RESTRICTED, ApiError, RealServer
-from interop.stages_world import Candidate
+from support import BUILD, LEASEHOLD, STAMPER
 from support.process import wait_for, whole_lines
 
 POD, GROUP, RESOURCE = "control-0", "g", "locks"
-PODS = f"/api/v1/namespaces/{NAMESPACE}/pods"
 PATIENCE_S = 60
 # Of ours: short, so that a lock which went by time would be taken at once.
 SETTINGS = {"lease-duration": "5s", "renew-deadline": "3s", "retry-period": "1s", "foreign-lease": "5s"}
 OLD_S = 15
 
-options = None
 server = None
 
 
-class Program(Candidate):
-    """A program with a name, in the folder of its test."""
-
-    def __init__(self, name, folder, command, **environment):
-        super().__init__(name, folder, SETTINGS, ["env", *(f"{key}={value}" for key, value in environment.items()), *command])
+@pytest.fixture(scope="module", autouse=True)
+def prepare(real_server):
+    global server
+    server = real_server
+    create_pod(server, POD)
 
 
 class Held:
@@ -44,18 +39,19 @@ class Held:
 
     def setUp(self):
         self.folder = pathlib.Path(subprocess.check_output(["mktemp", "-d", "-p", server.folder], text=True).strip())
-        self.programs = []
+        self.candidates = []
         self.grant()
 
     def tearDown(self):
-        for program in self.programs:
+        for program in self.candidates:
             if program.alive():
                 program.crash()
         server.request("DELETE", self.path())
 
     def start(self, name, *command, **environment):
-        self.programs.append(Program(name, self.folder, command, **environment))
-        return self.programs[-1]
+        variables = (f"{key}={value}" for key, value in environment.items())
+        self.candidates.append(stages_world.Program(name, self.folder, ["env", *variables, *command]))
+        return self.candidates[-1]
 
     def path(self):
         return f"{self.collection}/{self.name}"
@@ -75,19 +71,19 @@ class Held:
         return flags, {"LEASEHOLD_" + name.upper().replace("-", "_"): value for name, value in all_of_it.items()}
 
     def start_run(self, *flags):
-        return self.start("run", options.build / "leasehold", "run", GROUP, *flags, "--identity", "run", "--", options.build / "stamper", self.folder / "stamps")
+        return self.start("run", LEASEHOLD, "run", GROUP, *flags, "--identity", "run", "--", STAMPER, self.folder / "stamps")
 
     def start_ours(self):
         """The program, the events for scripts, and a program of somebody who links the library."""
         flags, variables = self.common()
         run = self.start_run(*flags)
-        candidate = self.start("candidate", options.build / "leasehold", "candidate", GROUP, *flags, "--identity", "candidate", "-o", "json")
-        library = self.start("library", "stdbuf", "-oL", options.build / "examples" / "example_own_loop", GROUP, "1000000", **variables, LEASEHOLD_IDENTITY="library")
+        candidate = self.start("candidate", LEASEHOLD, "candidate", GROUP, *flags, "--identity", "candidate", "-o", "json")
+        library = self.start("library", "stdbuf", "-oL", BUILD / "examples" / "example_own_loop", GROUP, "1000000", **variables, LEASEHOLD_IDENTITY="library")
         return run, candidate, library
 
     def none_began(self):
         self.assertEqual([path.name for path in self.folder.glob("stamps*")], [], "the worker of `run` was started")
-        for program in self.programs:
+        for program in self.candidates:
             self.assertNotIn("started_leading", program.text(), f"{program}")
             self.assertNotIn("tick", program.text(), f"{program}")
 
@@ -202,40 +198,3 @@ class Lease(Held, unittest.TestCase):
         run.says("Apache Camel leads this group")
         self.assertNotIn("provider", self.object()["metadata"].get("labels", {}))
         self.assertEqual(self.object()["spec"]["holderIdentity"], POD)
-
-
-def create_pod(server, name=POD):
-    """Camel's member: without a kubelet somebody else says that it runs and is ready."""
-    pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name, "labels": {"app": "control"}}, "spec": {"containers": [{"name": "c", "image": "c"}]}}
-    made = server.request("POST", PODS, pod)
-    ready = {"type": "Ready", "status": "True", "lastTransitionTime": made["metadata"]["creationTimestamp"]}
-    made["status"] = {"phase": "Running", "podIP": "10.1.2.3", "podIPs": [{"ip": "10.1.2.3"}], "conditions": [ready]}
-    server.request("PUT", f"{PODS}/{name}/status", made)
-
-
-class Result(stages_world.Result):
-    def explain(self, test):
-        for program in getattr(test, "programs", ()):
-            self.stream.writeln(program.tell())
-
-
-def main():
-    global options, server
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--build", required=True, type=lambda text: pathlib.Path(text).resolve(strict=True), help="folder of leasehold, stamper and examples/")
-    parser.add_argument("-k", metavar="PATTERN", default="", help="only tests whose Class.name contains it")
-    parser.add_argument("--keep", action="store_true", help="keep the folder with logs and stamps")
-    options = parser.parse_args()
-    suite = unittest.TestSuite()
-    for tests in map(unittest.defaultTestLoader.loadTestsFromTestCase, (ConfigMap, Lease)):
-        suite.addTests(test for test in tests if options.k in test.id())
-    with RealServer(keep=options.keep) as server:
-        create_pod(server)
-        result = unittest.TextTestRunner(stream=sys.stdout, verbosity=2, resultclass=Result).run(suite)
-    failed = suite.countTestCases() - result.passed
-    print(f"{result.passed} passed, {failed} failed")
-    return 1 if failed or not result.testsRun else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -1,7 +1,4 @@
-#!/usr/bin/env python3
 """Three of ours and three independent peers of Camel's lock share one ConfigMap with two groups.
-
-    tests/python tests/interop/camel_lock.py BUILD [--real] [-k PATTERN] [--keep]
 
 One side leads both groups and is struck; the other takes over; the first comes back, and the other is struck: kill, stop, freeze,
 refuse, hang. Or the server goes away for all. From the workers' stamps and from what the lock said is computed who was at fault when two worked at once. Peers
@@ -9,14 +6,23 @@ overlap by themselves, as the original does (camel_lock_peer_test.py shows it); 
 nor the one that began too early.
 """
 import random
-import sys
 import time
 
+import pytest
 from interop import camel_lock_world as world
 from interop import stages_world
+from interop.camel_lock_servers import Dev, Real
 from interop.camel_lock_world import GROUPS, LEASE_NS, SECOND, TAKEOVER_S, Ours, Stage
 from interop.stages_world import boot_ns
+from support import LEASEHOLD
 from support.process import wait_for
+
+
+@pytest.fixture(scope="module", autouse=True)
+def server(pytestconfig):
+    options = pytestconfig.option
+    with Dev(LEASEHOLD, options.keep) if options.no_peers else Real(world.LOCK, options.keep) as world.server:
+        yield
 
 
 class Beside(Stage):
@@ -185,10 +191,3 @@ class Wrong(Beside):
         for group in GROUPS:
             self.wait_stint(group, 0, a)
             wait_for(lambda g=group: any(f"a took {g}" in fault for fault in self.faults_of_ours()), self.faults_of_ours, TAKEOVER_S)  # the witness may lag
-
-
-if __name__ == "__main__":
-    code = world.main(sys.modules["__main__"], __doc__.splitlines()[0], anywhere=True)
-    for figure in stages_world.FIGURES:
-        print(figure)
-    sys.exit(code)

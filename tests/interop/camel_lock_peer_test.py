@@ -1,7 +1,4 @@
-#!/usr/bin/env python3
 """The independent peer alone: it elects as the original does, and is wrong where the original is wrong.
-
-    tests/python tests/interop/camel_lock_peer_test.py BUILD [-k PATTERN] [--keep]
 
 A peer without the flaws would make tests/interop/camel_lock.py prove too little; that overlaps are seen here also shows that the
 check which passes there can fail.
@@ -11,10 +8,19 @@ import subprocess
 import sys
 import unittest
 
+import pytest
 from interop import camel_lock_peer, stages_world
 from interop import camel_lock_world as world
+from interop.camel_lock_servers import Dev
 from interop.camel_lock_world import BLUE, DEADLINE_NS, GREEN, GROUPS, LEASE_NS, SECOND, TAKEOVER_S, Stage
+from support import LEASEHOLD
 from support.process import wait_for
+
+
+@pytest.fixture(scope="module", autouse=True)
+def server(pytestconfig):
+    with Dev(LEASEHOLD, pytestconfig.option.keep) as world.server:
+        yield
 
 
 class Text(unittest.TestCase):
@@ -162,7 +168,3 @@ class Flaws(Stage):
         self.peer("wild", "--hammer", groups=(GREEN,))
         wait_for(lambda: world.server.hits(calm) >= 2, "the calm one tries again", 20)
         wait_for(lambda: world.server.hits(wild) > 10 * world.server.hits(calm), "ten times as many requests of the wild one", 20)
-
-
-if __name__ == "__main__":
-    sys.exit(world.main(sys.modules["__main__"], __doc__.splitlines()[0]))

@@ -3,22 +3,19 @@
 Two groups live in one ConfigMap. A peer is one process for both; ours is a `leasehold run` for each. Who worked when is computed
 from the workers' stamps alone; what the lock said comes from a watch of its own, the witness.
 """
-import argparse
 import bisect
-import json
 import pathlib
-import signal
 import sys
 import tempfile
 import time
 import unittest
 
-from interop import stages_world
 from interop.camel_lock_peer import record_of
-from interop.camel_lock_servers import OURS, PEER, Dev, Real
+from interop.camel_lock_servers import OURS, PEER
 from interop.realserver import HERE
-from interop.stages_world import SECOND, Candidate, Overlap, Stint, boot_ns, overlaps  # noqa: F401
+from interop.stages_world import SECOND, Overlap, Program, Stint, boot_ns, overlaps  # noqa: F401
 from interop.witness import Witness
+from support import LEASEHOLD, STAMPER
 from support.process import wait_for
 
 LOCK, BLUE, GREEN = "leaders", "blue", "green"
@@ -38,33 +35,14 @@ FOREIGN = {
     "binaryData": {"blob": "AAECAw=="},
 }
 
-build = None
-server = None
+server = None  # a fixture of each file sets it
 
 
 def read_lock():
     return server.request("GET", f"{LOCKS}/{LOCK}")
 
 
-class Stamps:
-    """One worker's file, read on as it grows."""
-
-    def __init__(self, path):
-        self.path, self.offset, self.found = path, 0, []
-
-    def read(self):
-        """All stamps until now, as (boot_ns, pid)."""
-        if self.path.exists():
-            with open(self.path, "rb") as file:
-                file.seek(self.offset)
-                text = file.read()
-            text = text[: text.rfind(b"\n") + 1]
-            self.offset += len(text)
-            self.found += [(int(fields[0]), int(fields[1])) for fields in map(bytes.split, text.splitlines())]
-        return self.found
-
-
-class Contender(Candidate):
+class Contender(Program):
     """One process of either kind; `agent` is what faults know it by."""
 
     clock_offset = 0.0
@@ -72,7 +50,7 @@ class Contender(Candidate):
     def __init__(self, name, folder, command, groups):
         self.groups = groups
         self.killed = False
-        super().__init__(name, folder, SETTINGS, command)
+        super().__init__(name, folder, command)
 
     def crash(self):
         self.killed = True
@@ -86,9 +64,8 @@ class Contender(Candidate):
         """It stamped in the last moments."""
         return any(stint.last > boot_ns() - SECOND // 2 for stint in self.stints(group))
 
-    def events_in(self, path, group):
-        lines = path.read_text().split("\n")[:-1] if path.exists() else []
-        return [event for event in map(json.loads, lines) if event.get("group") == group]
+    def events(self, group):
+        return [event for event in super().events() if event.get("group") == group]
 
 
 class Peer(Contender):
@@ -102,21 +79,19 @@ class Peer(Contender):
         self.clock_offset = clock_offset
         stamps = folder / name
         stamps.mkdir(exist_ok=True)
-        self.stamps_of = {group: Stamps(stamps / f"{self.identity}.{group}.stamps") for group in groups}
+        self.stamps_of = {group: stamps / f"{self.identity}.{group}.stamps" for group in groups}
         command = [sys.executable, HERE / "camel_lock_peer.py", "--kubeconfig", server.kubeconfig(self.kind), "--pod-name", self.identity]
         command += ["--configmap", LOCK, "--user-agent", self.agent, "--stamps-dir", stamps, "--clock-offset", clock_offset]
         command += ["--lease-duration", SETTINGS["lease"], "--renew-deadline", SETTINGS["deadline"], "--retry-period", SETTINGS["retry"]]
         command += ["--retry-on-error-interval", 1, *more]
         super().__init__(name, folder, command + [part for group in groups for part in ("--group", group)], groups)
-
-    def events(self, group):
-        return self.events_in(self.out_path, group)
+        self.events_path = self.out_path
 
     def stints_in(self, group):
         """One for each time it said it started."""
         starts = [e["boottime_ns"] for e in self.events(group) if e["event"] == "started_leading"]
         times = {}
-        for at, _ in self.stamps_of[group].read():
+        for at, _ in self.stamps(self.stamps_of[group]):
             times.setdefault(bisect.bisect_right(starts, at), []).append(at)
         return [Stint(self, f"{self.name}/{group}#{term}", t) for term, t in times.items()]
 
@@ -135,31 +110,22 @@ class Ours(Contender):
         name = f"{identity}.{group}"
         self.identity = identity
         self.agent = f"ours ({name})"
-        self.events_path = folder / f"{name}.events"
-        self.stamps_of = {group: Stamps(folder / f"{name}.stamps")}
-        command = [build / "leasehold", "run", group, "--lock", "configmap", "--lock-name", LOCK, "--kubeconfig", server.kubeconfig(self.kind)]
+        command = [LEASEHOLD, "run", group, "--lock", "configmap", "--lock-name", LOCK, "--kubeconfig", server.kubeconfig(self.kind)]
         command += ["--identity", identity, "--user-agent", self.agent]
         for option, value in {**self.settings, **other}.items():
             command += [f"--{option.replace('_', '-')}", value]
-        command += ["-o", "json", "--events", self.events_path, "--", build / "stamper", folder / f"{name}.stamps"]
+        command += ["-o", "json", "--events", folder / f"{name}.events", "--", STAMPER, folder / f"{name}.stamps"]
         super().__init__(name, folder, command, (group,))
-
-    def events(self, group):
-        return self.events_in(self.events_path, group)
 
     def stints_in(self, group):
         """One for each process of the worker."""
         times = {}
-        for at, pid in self.stamps_of[group].read():
+        for at, pid in self.stamps():
             times.setdefault(pid, []).append(at)
         return [Stint(self, f"{self.name}#{pid}", t) for pid, t in times.items()]
 
     def told(self, group):
         return next((e["holder"] for e in reversed(self.events(group)) if e["event"] in ("new_leader", "started_leading")), None)
-
-    def tell(self):
-        events = self.events_path.read_text(errors="replace").splitlines()[-25:] if self.events_path.exists() else []
-        return "\n".join([super().tell()] + [f"    {line}" for line in events])
 
 
 class Versions(Witness):
@@ -261,36 +227,3 @@ class Stage(unittest.TestCase):
     def boot_of(self, wall):
         """Boot time of a wall time."""
         return int(wall * SECOND) - (time.time_ns() - boot_ns())
-
-    def tell(self):
-        return "\n".join(candidate.tell() for candidate in self.candidates)
-
-
-class Result(stages_world.Result):
-    def explain(self, test):
-        if isinstance(test, Stage) and test is not self.explained:
-            self.explained = test
-            self.stream.writeln(test.tell())
-
-
-def main(module, description, anywhere=False):
-    """Runs the tests of a module on one server; gives the exit code. What may run anywhere takes --real."""
-    global build, server
-    parser = argparse.ArgumentParser(description=description)
-    parser.add_argument("build", type=pathlib.Path, help="folder of leasehold and stamper")
-    parser.add_argument("-k", metavar="PATTERN", default="", help="only tests whose Class.name contains it")
-    if anywhere:
-        parser.add_argument("--real", action="store_true", help="on a kube-apiserver instead of `leasehold dev`")
-    parser.add_argument("--keep", action="store_true", help="keep the folder with logs and stamps")
-    options = parser.parse_args(namespace=argparse.Namespace(real=False))
-    build = options.build.resolve(strict=True)
-    suite = unittest.TestSuite()
-    for tests in unittest.defaultTestLoader.loadTestsFromModule(module):
-        suite.addTests(test for test in tests if options.k in test.id())
-    signal.signal(signal.SIGTERM, lambda *unused: sys.exit(1))
-    began = time.monotonic()
-    with Real(LOCK, options.keep) if options.real else Dev(build / "leasehold", options.keep) as server:
-        result = unittest.TextTestRunner(stream=sys.stdout, verbosity=2, resultclass=Result).run(suite)
-    failed = suite.countTestCases() - result.passed
-    print(f"{time.monotonic() - began:.0f} s\n{result.passed} passed, {failed} failed")
-    return 1 if failed or not result.testsRun else 0

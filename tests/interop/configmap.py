@@ -1,18 +1,15 @@
-#!/usr/bin/env python3
 """The ConfigMap lock on the real server, over TLS, with the rights of deploy/rbac-configmap.yaml and no others: three candidates for
 each of two groups in one object, through a handover, a kill, a freeze and an operator's hand.
-
-    tests/python tests/interop/configmap.py --leasehold build/release/leasehold --stamper build/release/stamper"""
-import argparse
+"""
+import contextlib
 import json
-import pathlib
 import signal
 import subprocess
-import sys
-import tempfile
 import time
 
-from interop.realserver import NAMESPACE, REPOSITORY, RESTRICTED, ApiError, RealServer
+from interop.realserver import NAMESPACE, REPOSITORY, RESTRICTED, ApiError
+from support import LEASEHOLD, STAMPER
+from support.candidate import Candidate
 from support.overlap import overlapping, stretches_of
 from support.process import signal_all, tree_of, wait_for
 
@@ -24,46 +21,37 @@ PATIENCE = 60
 class Fleet:
     """Three runs of one group."""
 
-    def __init__(self, options, server, folder, group):
-        self.options, self.server, self.folder, self.group = options, server, folder, group
+    def __init__(self, server, folder, group):
+        self.server, self.folder, self.group = server, folder, group
         self.runs = {}
         for name in "abc":
             self.start(name)
 
     def start(self, name):
-        stamps = self.folder / f"{self.group}-{name}.stamps"
-        log = open(self.folder / f"{self.group}-{name}.log", "a")
-        command = [self.options.leasehold, "run", self.group, "--kubeconfig", self.server.kubeconfig(RESTRICTED), "-n", NAMESPACE, "--identity", name, *SETTINGS, "--",
-                   self.options.stamper, stamps]
-        self.runs[name] = subprocess.Popen([str(c) for c in command], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-
-    def stamps(self, name):
-        path = self.folder / f"{self.group}-{name}.stamps"
-        lines = path.read_text().split("\n")[:-1] if path.exists() else []
-        return [(int(line.split()[0]), int(line.split()[1])) for line in lines]
+        command = [LEASEHOLD, "run", self.group, "--kubeconfig", self.server.kubeconfig(RESTRICTED), "-n", NAMESPACE, "--identity", name, *SETTINGS, "--",
+                   STAMPER, self.folder / f"{self.group}-{name}.stamps"]
+        self.runs[name] = Candidate(f"{self.group}-{name}", self.folder, command)
 
     def working(self):
         """Who stamps now, or None."""
         now = time.clock_gettime_ns(time.CLOCK_BOOTTIME)
-        return next((n for n in self.runs if (self.stamps(n) or [(0, 0)])[-1][0] > now - 100_000_000), None)
+        return next((n for n in self.runs if (self.runs[n].stamps() or [(0, 0)])[-1][0] > now - 100_000_000), None)
 
     def await_worker(self, but=None):
         return wait_for(lambda: (n := self.working()) and n != but and n, f"a worker of {self.group}", PATIENCE)
 
     def overlaps(self):
-        stretches = stretches_of((at, (name, pid)) for name in self.runs for at, pid in self.stamps(name))
+        stretches = stretches_of((at, (name, pid)) for name, run in self.runs.items() for at, pid in run.stamps())
         return len(stretches), len(overlapping(stretches))
 
     def close(self):
         for run in self.runs.values():
-            signal_all(tree_of(run.pid), signal.SIGCONT)
+            run.thaw()
             run.terminate()
         for run in self.runs.values():
-            try:
+            with contextlib.suppress(TimeoutError):
                 run.wait(20)
-            except subprocess.TimeoutExpired:
-                signal_all(tree_of(run.pid), signal.SIGKILL)
-                run.wait()
+            run.close()
 
 
 def grant(server):
@@ -83,7 +71,7 @@ def data(server):
     return server.request("GET", f"{PATH}/leaders")["data"]
 
 
-def stages(options, server, fleets):
+def stages(server, fleets):
     for fleet in fleets:
         fleet.await_worker()
     yield "election"
@@ -96,17 +84,16 @@ def stages(options, server, fleets):
     first.start(leader)
     yield "planned handover"
     leader = first.await_worker()
-    signal_all(tree_of(first.runs[leader].pid), signal.SIGKILL)
+    signal_all(tree_of(first.runs[leader].process.pid), signal.SIGKILL)
     first.runs[leader].wait()
     first.await_worker(but=leader)
     first.start(leader)
     yield "kill -9 of the leader's tree"
     second = fleets[1]
     leader = second.await_worker()
-    frozen = tree_of(second.runs[leader].pid)
-    signal_all(frozen, signal.SIGSTOP)
+    second.runs[leader].freeze()
     second.await_worker(but=leader)
-    signal_all(frozen, signal.SIGCONT)
+    second.runs[leader].thaw()
     time.sleep(2)
     yield "freeze of the leader's tree"
     assert data(server)["foreign"] == "kept", data(server)
@@ -117,7 +104,7 @@ def stages(options, server, fleets):
     wait_for(lambda: all(f"leader.pod.{fleet.group}" in str(server.request("GET", PATH)) for fleet in fleets), "both records to be restored", PATIENCE)
     assert {fleet: fleet.await_worker() for fleet in fleets} == leaders
     yield "lock deleted by kubectl"
-    found = subprocess.run([str(options.leasehold), "status", "--lock", "configmap", "--kubeconfig", str(server.kubeconfig(RESTRICTED)), "-o", "json"], capture_output=True, text=True)
+    found = subprocess.run([LEASEHOLD, "status", "--lock", "configmap", "--kubeconfig", str(server.kubeconfig(RESTRICTED)), "-o", "json"], capture_output=True, text=True)
     rows = {row["group"]: row for row in map(json.loads, found.stdout.splitlines())}
     assert set(rows) == {"g1", "g2"} and all(row["leasehold"] for row in rows.values()), (rows, found.stderr)
     yield "status of the whole object"
@@ -128,31 +115,18 @@ def stages(options, server, fleets):
     yield "release of both groups"
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--leasehold", required=True, type=pathlib.Path)
-    parser.add_argument("--stamper", required=True, type=pathlib.Path)
-    options = parser.parse_args()
-    with RealServer() as server, tempfile.TemporaryDirectory(prefix="leasehold-configmap-") as scratch:
-        grant(server)
-        fleets = [Fleet(options, server, pathlib.Path(scratch), group) for group in ("g1", "g2")]
-        try:
-            for stage in stages(options, server, fleets):
-                print(f"  ok  {stage}", flush=True)
-            failed = 0
-            for fleet in fleets:
-                workers, overlaps = fleet.overlaps()
-                print(f"  {fleet.group}: {workers} workers, {overlaps} overlaps")
-                failed += overlaps > 0 or workers < 2
-        except Exception:
-            for log in sorted(pathlib.Path(scratch).glob("*.log")):
-                print(f"--- {log.name}\n{log.read_text()[-2000:]}", file=sys.stderr)
-            raise
-        finally:
-            for fleet in fleets:
-                fleet.close()
-    return 1 if failed else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+def test_two_groups_in_one_object(real_server, tmp_path):
+    grant(real_server)
+    fleets = [Fleet(real_server, tmp_path, group) for group in ("g1", "g2")]
+    try:
+        for stage in stages(real_server, fleets):
+            print(f"  ok  {stage}")
+        for fleet in fleets:
+            workers, overlaps = fleet.overlaps()
+            assert workers >= 2 and not overlaps, f"{fleet.group}: {workers} workers, {overlaps} overlaps"
+    except Exception:
+        print(*(run.tell() for fleet in fleets for run in fleet.runs.values()), sep="\n")
+        raise
+    finally:
+        for fleet in fleets:
+            fleet.close()

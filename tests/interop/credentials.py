@@ -1,16 +1,15 @@
-#!/usr/bin/env python3
 """Who ours are to the real server, and for how long: tokens that it stops to take, client certificates, a credential plugin.
-
-    tests/python tests/interop/credentials.py --leasehold build/release/leasehold [--stamper FILE] [-k PATTERN] [--keep]
 
 A token is good for as long as the Secret is there that it is bound to. The server remembers for ten seconds that it was.
 """
-import sys
 
+import pytest
 from interop import stages_world as world
 from interop.realserver import NAMESPACE, ApiError
 from interop.stages_world import WHOLE, Ours, Stage, boot_ns
 from support.process import wait_for
+
+pytestmark = pytest.mark.usefixtures("audited_server")
 
 CORE = f"/api/v1/namespaces/{NAMESPACE}"
 TOKENS, LIFE_S = 20, 8  # of the plugin
@@ -105,7 +104,3 @@ class Credentials(Stage):
             revoke(f"plugged-{number}", tokens[number - 1])
         self.hand_over(leader, standby)
         self.assertEqual(world.server.asked("leases/plugged", code=401), [], "it presented a token that had expired")
-
-
-if __name__ == "__main__":
-    sys.exit(world.main(__doc__, Credentials, audit=True))

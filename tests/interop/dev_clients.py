@@ -1,23 +1,19 @@
-#!/usr/bin/env python3
-"""Clients of other languages against `leasehold dev`: client-go's typed clients, informer and election; the Python client's election.
-
-    tests/python tests/interop/dev_clients.py --leasehold build/release/leasehold [-k PATTERN]
-"""
-import argparse
-import functools
+"""Clients of other languages against `leasehold dev`: client-go's typed clients, informer and election; the Python client's election."""
 import json
 import os
 import pathlib
 import shutil
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 import urllib.request
 
+import pytest
+from interop.electors import class_path, node_modules
 from interop.packages import made_of, python_with
 from interop.realserver import programs
+from support import LEASEHOLD
 from support.process import die_with_parent
 from support.server import DevServer
 
@@ -25,34 +21,19 @@ PATIENCE_S = 120
 
 HERE = pathlib.Path(__file__).resolve().parent
 
-options = None
 folder = None
 
 
-@functools.cache
-def class_path():
-    """Of released Camel, with fabric8's client in it."""
-    return subprocess.run([HERE / "build-camel.sh"], stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
+@pytest.fixture(scope="module", autouse=True)
+def prepare(module_folder):
+    global folder
+    folder = module_folder
 
 
 def java(*words):
     """The command line of a program of camel-control/, so that it starts fast."""
     stored = pathlib.Path(class_path().split(":")[0]).with_suffix(".jsa")
     return ["java", "-XX:TieredStopAtLevel=1", f"-XX:SharedArchiveFile={stored}", "-cp", class_path(), *words]
-
-
-def node_modules():
-    """Of npm's elector."""
-    with made_of(HERE / "npm-client/package.json") as (place, missing):
-        if missing:
-            shutil.copy(HERE / "npm-client/package.json", place)
-            subprocess.run(["npm", "install", "--silent", "--no-audit", "--no-fund", "--ignore-scripts"], cwd=place, check=True)
-    return place / "node_modules"
-
-
-def has_cargo():
-    """A cargo of rustup may be there without a toolchain."""
-    return shutil.which("cargo") is not None and subprocess.run(["cargo", "--version"], capture_output=True).returncode == 0
 
 
 def rust_client():
@@ -68,7 +49,7 @@ def rust_client():
 
 
 def start_dev():
-    return DevServer(options.leasehold, kubeconfig=pathlib.Path(tempfile.mkdtemp(dir=folder)) / "kubeconfig", preexec_fn=die_with_parent)
+    return DevServer(LEASEHOLD, kubeconfig=pathlib.Path(tempfile.mkdtemp(dir=folder)) / "kubeconfig", preexec_fn=die_with_parent)
 
 
 class ClientGo(unittest.TestCase):
@@ -142,7 +123,7 @@ class PythonClient(unittest.TestCase):
             for end in (one.stdout.close, one.wait, one.kill):
                 self.addCleanup(end)
             self.assertEqual(one.stdout.readline(), "leads\n")
-            ours = subprocess.Popen([options.leasehold, "run", "g", "--kubeconfig", dev.kubeconfig, "--lock", "configmap", "--lock-name", "lock", "--", "echo", "works"],
+            ours = subprocess.Popen([LEASEHOLD, "run", "g", "--kubeconfig", dev.kubeconfig, "--lock", "configmap", "--lock-name", "lock", "--", "echo", "works"],
                                     stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, preexec_fn=die_with_parent)
             self.assertIn("control-plane.alpha.kubernetes.io/leader", ours.stderr.readline())
             ours.terminate()
@@ -199,7 +180,6 @@ class Electors(unittest.TestCase):
         self.take_turns(lambda name: self.start("node", program, name, NODE_PATH=str(modules), KUBERNETES_SERVICE_HOST="127.0.0.1"),
                         lambda name: "leads", self.lease_holder)
 
-    @unittest.skipUnless(has_cargo(), "there is no cargo on PATH: this elector was not tried")
     def test_rust(self):
         program = rust_client()
         self.take_turns(lambda name: self.start(program, name), lambda name: "leads", self.lease_holder)
@@ -247,14 +227,3 @@ class Electors(unittest.TestCase):
 
     def test_camel_on_a_lease(self):
         self.camel("Lease", lambda: self.read("/apis/coordination.k8s.io/v1/namespaces/default/leases/lock-g")["spec"]["holderIdentity"])
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--leasehold", required=True)
-    parser.add_argument("-k", dest="pattern")
-    options = parser.parse_args()
-    options.leasehold = str(pathlib.Path(options.leasehold).resolve())
-    with tempfile.TemporaryDirectory(prefix="leasehold-clients-") as folder:
-        arguments = [sys.argv[0], "-v"] + (["-k", options.pattern] if options.pattern else [])
-        sys.exit(not unittest.main(argv=arguments, exit=False).result.wasSuccessful())

@@ -1,29 +1,30 @@
-#!/usr/bin/env python3
 """`leasehold doctor` on the real server: content with exactly what deploy/rbac.yaml grants, and with each verb of it taken away it names
 that verb and says what to apply.
-
-    tests/python tests/interop/doctor.py --leasehold build/release/leasehold
 """
-import argparse
 import json
-import pathlib
 import subprocess
-import sys
 import unittest
 
-from interop.realserver import NAMESPACE, RESTRICTED, RealServer
+import pytest
+from interop.realserver import NAMESPACE, RESTRICTED
+from support import LEASEHOLD
 from support.process import wait_for
 
 LEASE = "reports"  # the one that deploy/rbac.yaml is about
 ROLE = f"/apis/rbac.authorization.k8s.io/v1/namespaces/{NAMESPACE}/roles/reports"
 
-options = None
 server = None
+
+
+@pytest.fixture(scope="module", autouse=True)
+def prepare(real_server):
+    global server
+    server = real_server
 
 
 def examine(*arguments, user=RESTRICTED):
     """(exit code, {what: [(result, finding, advice)]})"""
-    result = subprocess.run([options.leasehold, "doctor", LEASE, "-n", NAMESPACE, "--kubeconfig", server.kubeconfig(user), "-o", "json", *arguments],
+    result = subprocess.run([LEASEHOLD, "doctor", LEASE, "-n", NAMESPACE, "--kubeconfig", server.kubeconfig(user), "-o", "json", *arguments],
                             capture_output=True, text=True, timeout=60, stdin=subprocess.DEVNULL)
     findings = {}
     for line in map(json.loads, result.stdout.splitlines()):
@@ -105,12 +106,3 @@ class Doctor(unittest.TestCase):
         wait_for(lambda: "exceeded quota: none" in str(examine()[1]["write"]), "the quota", 60)
         server.request("DELETE", f"{quotas}/none")
         wait_for(lambda: examine()[0] == 0, "the end of the quota", 60)
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--leasehold", required=True, type=lambda p: pathlib.Path(p).resolve())
-    options, rest = parser.parse_known_args()
-    with RealServer() as server:
-        program = unittest.main(argv=[sys.argv[0], *rest], verbosity=2, exit=False)
-    sys.exit(not program.result.wasSuccessful())

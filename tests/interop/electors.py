@@ -4,12 +4,14 @@ For the mixed fleets and the benchmarks. Not here: what happens to the candidate
 """
 import collections
 import functools
+import shutil
+import subprocess
 import sys
 
-from interop.dev_clients import class_path, node_modules
-from interop.packages import python_with
+from interop.packages import made_of, python_with
 from interop.realserver import HERE, NAMESPACE, programs
 
+PODS = f"/api/v1/namespaces/{NAMESPACE}/pods"
 # Who stands for which lock, with what settings; the worker that runs while it believes that it leads, and the file that this one stamps.
 # Ours and client-go's take None for it: then their worker only waits.
 Stand = collections.namedtuple("Stand", "identity kubeconfig lock lease_s deadline_s retry_s stamper stamps")
@@ -19,6 +21,30 @@ Stand = collections.namedtuple("Stand", "identity kubeconfig lock lease_s deadli
 def cached(build, *arguments):
     """What a builder gives, asked once."""
     return build(*arguments)
+
+
+@functools.cache
+def class_path():
+    """Of released Camel, with fabric8's client in it."""
+    return subprocess.run([HERE / "build-camel.sh"], stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
+
+
+def node_modules():
+    """Of npm's elector."""
+    with made_of(HERE / "npm-client/package.json") as (place, missing):
+        if missing:
+            shutil.copy(HERE / "npm-client/package.json", place)
+            subprocess.run(["npm", "install", "--silent", "--no-audit", "--no-fund", "--ignore-scripts"], cwd=place, check=True)
+    return place / "node_modules"
+
+
+def create_pod(server, name):
+    """Camel's member: without a kubelet somebody else says that it runs and is ready."""
+    pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name, "labels": {"app": "control"}}, "spec": {"containers": [{"name": "c", "image": "c"}]}}
+    made = server.request("POST", PODS, pod)
+    ready = {"type": "Ready", "status": "True", "lastTransitionTime": made["metadata"]["creationTimestamp"]}
+    made["status"] = {"phase": "Running", "podIP": "10.1.2.3", "podIPs": [{"ip": "10.1.2.3"}], "conditions": [ready]}
+    server.request("PUT", f"{PODS}/{name}/status", made)
 
 
 def milliseconds(seconds):
@@ -38,7 +64,7 @@ def client_go(program, *more):
 
 def java(stand, *words):
     times = map(milliseconds, (stand.lease_s, stand.deadline_s, stand.retry_s))
-    return ["env", f"KUBECONFIG={stand.kubeconfig}", "java", "-Xshare:auto", "-XX:TieredStopAtLevel=1", "-cp", cached(class_path), *words, *times,
+    return ["env", f"KUBECONFIG={stand.kubeconfig}", "java", "-Xshare:auto", "-XX:TieredStopAtLevel=1", "-cp", class_path(), *words, *times,
             stand.stamper, stand.stamps]
 
 
@@ -47,7 +73,7 @@ def fabric8(stand):
 
 
 def camel(stand):
-    """Released Camel; its Lease is called LOCK-g, and a Pod of the candidate's name must stand for it (see camel_control.create_pod)."""
+    """Released Camel; its Lease is called LOCK-g, and a Pod of the candidate's name must stand for it (see create_pod)."""
     return java(stand, "CamelControl", "", "Lease", NAMESPACE, stand.lock, "g", stand.identity)
 
 

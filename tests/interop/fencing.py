@@ -1,27 +1,21 @@
-#!/usr/bin/env python3
-"""The examples of examples/fencing against PostgreSQL and a store with conditional writes: a late write changes nothing.
-
-    tests/python tests/interop/fencing.py --leasehold build/release/leasehold
-"""
-import argparse
+"""The examples of examples/fencing against PostgreSQL and a store with conditional writes: a late write changes nothing."""
 import os
 import pathlib
 import pwd
 import shutil
 import socket
 import subprocess
-import sys
 import tempfile
 import unittest
 
 from interop.packages import python_with
 from interop.realserver import REPOSITORY
+from support import LEASEHOLD
 from support.process import die_with_parent, wait_for
 from support.server import DevServer
 
 HERE = pathlib.Path(__file__).resolve().parent
 EXAMPLES = REPOSITORY / "examples" / "fencing"
-options = None
 
 
 def as_nobody():
@@ -39,7 +33,7 @@ class Store(unittest.TestCase):
         cls.folder = pathlib.Path(tempfile.mkdtemp(prefix="leasehold-fencing-"))
         cls.addClassCleanup(shutil.rmtree, cls.folder)
         cls.environment = {**os.environ, "KUBECONFIG": str(cls.folder / "kubeconfig")}
-        cls.addClassCleanup(DevServer(options.leasehold, kubeconfig=cls.folder / "kubeconfig", preexec_fn=die_with_parent).close)
+        cls.addClassCleanup(DevServer(LEASEHOLD, kubeconfig=cls.folder / "kubeconfig", preexec_fn=die_with_parent).close)
 
     @classmethod
     def start(cls, command, preexec=die_with_parent):
@@ -105,7 +99,7 @@ class PostgreSQL(Store):
 
     def test_a_leader_writes_with_the_token_of_its_term(self):
         for text in ("first", "second"):
-            self.call(options.leasehold, "run", "reports", "--", self.write, text)
+            self.call(LEASEHOLD, "run", "reports", "--", self.write, text)
         self.assertEqual(self.sql("SELECT body FROM reports"), "second")
         self.assertGreater(int(self.sql("SELECT token FROM reports")), 0)
 
@@ -145,12 +139,5 @@ class ConditionalWrites(Store):
         self.assertEqual(self.paused("careless", "careless"), ["written", "late"])
 
     def test_a_leader_writes_with_the_token_of_its_term(self):
-        self.call(options.leasehold, "run", "store", "--", self.python, str(EXAMPLES / "s3.py"), "reports", "run", "by a leader")
+        self.call(LEASEHOLD, "run", "store", "--", self.python, str(EXAMPLES / "s3.py"), "reports", "run", "by a leader")
         self.assertEqual(self.read("run"), "by a leader")
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--leasehold", required=True, type=lambda p: str(pathlib.Path(p).resolve()))
-    options, rest = parser.parse_known_args()
-    unittest.main(argv=[sys.argv[0], *rest], verbosity=2)

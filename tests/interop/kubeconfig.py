@@ -1,22 +1,19 @@
-#!/usr/bin/env python3
 """Kubeconfigs merged as kubectl merges them: what Leasehold takes from a list of files is what `kubectl config view` shows of it.
 
-    kubeconfig.py --view build/release/kubeconfig_view             compares with what kubectl said when the files were written
-    kubeconfig.py --view … --kubectl PATH                          asks kubectl afresh, and checks that it still says that
-    kubeconfig.py --kubectl PATH --write                           writes kubeconfig/golden.json
-
+With --no-peers, it compares only with kubeconfig/golden.json, which --record writes anew.
 The files are in kubeconfig/; a case is a list of them and a context.
 """
-import argparse
 import base64
 import json
 import os
 import pathlib
 import subprocess
-import sys
 import tempfile
 import unittest
 import urllib.parse
+
+import pytest
+from support import BUILD
 
 HERE = pathlib.Path(__file__).resolve().parent / "kubeconfig"
 GOLDEN = HERE / "golden.json"
@@ -32,8 +29,6 @@ CASES = [
 ]
 TEXTS = ("tls-server-name", "token", "username", "password", "namespace")
 
-options = None
-
 
 def name_of(case):
     return f"{':'.join(case[0])} {case[1]}".rstrip()
@@ -43,10 +38,10 @@ def environment(case, home):
     return {"PATH": os.environ["PATH"], "HOME": home, "KUBECONFIG": ":".join(str(HERE / name) if name else "" for name in case[0])}
 
 
-def ask_kubectl(case):
+def ask_kubectl(kubectl, case):
     """What kubectl shows, or None where it refuses."""
     with tempfile.TemporaryDirectory() as home:
-        command = [options.kubectl, "config", "view", "--minify", "--flatten", "-o", "json"]
+        command = [kubectl, "config", "view", "--minify", "--flatten", "-o", "json"]
         done = subprocess.run(command + ([f"--context={case[1]}"] if case[1] else []), env=environment(case, home), capture_output=True, text=True)
     return json.loads(done.stdout) if done.returncode == 0 else None
 
@@ -68,7 +63,7 @@ def expected(view):
 
 def ours(case):
     with tempfile.TemporaryDirectory() as home:
-        done = subprocess.run([options.view] + ([case[1]] if case[1] else []), env=environment(case, home), capture_output=True, text=True, timeout=60)
+        done = subprocess.run([BUILD / "kubeconfig_view"] + ([case[1]] if case[1] else []), env=environment(case, home), capture_output=True, text=True, timeout=60)
     if done.returncode != 0:
         return None, done.stderr.strip()
     return {key: bytes.fromhex(value) for key, _, value in (line.partition("=") for line in done.stdout.splitlines())}, ""
@@ -77,6 +72,12 @@ def ours(case):
 class Merge(unittest.TestCase):
     maxDiff = None
 
+    @pytest.fixture(autouse=True)
+    def prepare(self, kubectl, pytestconfig):
+        self.kubectl = kubectl
+        if pytestconfig.option.record:
+            GOLDEN.write_text(json.dumps({name_of(case): ask_kubectl(kubectl, case) for case in CASES}, indent=1, sort_keys=True) + "\n")
+
     def test_as_kubectl_merges(self):
         golden = json.loads(GOLDEN.read_text())
         self.assertEqual(sorted(golden), sorted({name_of(case) for case in CASES}), "write the golden file anew")
@@ -84,28 +85,11 @@ class Merge(unittest.TestCase):
         for case in CASES:
             with self.subTest(case=name_of(case)):
                 view = golden[name_of(case)]
-                if options.kubectl:
-                    self.assertEqual(ask_kubectl(case), view, "kubectl says otherwise by now")
+                if self.kubectl:
+                    self.assertEqual(ask_kubectl(self.kubectl, case), view, "kubectl says otherwise by now")
                 got, sentence = ours(case)
                 if view is None:
                     self.assertIsNone(got)
                     self.assertRegex(sentence, r"^\S.{20,}$")
                 else:
                     self.assertEqual(got, expected(view), sentence)
-
-
-def main():
-    global options
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--view", metavar="PROGRAM", type=pathlib.Path)
-    parser.add_argument("--kubectl", metavar="PROGRAM", type=pathlib.Path)
-    parser.add_argument("--write", action="store_true")
-    options = parser.parse_args()
-    if options.write:
-        GOLDEN.write_text(json.dumps({name_of(case): ask_kubectl(case) for case in CASES}, indent=1, sort_keys=True) + "\n")
-        return
-    unittest.main(argv=sys.argv[:1])
-
-
-if __name__ == "__main__":
-    main()

@@ -1,25 +1,21 @@
-#!/usr/bin/env python3
 """Flags over a kubeconfig as kubectl takes them: the same files and flags lead to the same request, or both refuse.
 
-    kubeconfig_flags.py --leasehold build/release/leasehold        compares with what kubectl sent when the file was written
-    kubeconfig_flags.py --leasehold … --kubectl PATH               asks kubectl afresh, and checks that it still does that
-    kubeconfig_flags.py --kubectl PATH --write                     writes kubeconfig/requests.json
+With --no-peers, it compares only with kubeconfig/requests.json, which --record writes anew.
 
 A server that speaks HTTP and TLS on one port notes the first request. Noted are: TLS and the name asked for in it, the host, who we say
 we are, and whom we impersonate. `kubectl config view` cannot tell: it takes no flag but --context.
 """
-import argparse
 import json
 import os
 import pathlib
 import socket
 import ssl
 import subprocess
-import sys
-import tempfile
 import threading
 import unittest
 
+import pytest
+from support import LEASEHOLD
 from tls_front import make_authority, make_certificate
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -76,7 +72,6 @@ CASES = [(config, flags.split()) for config, flags in (
     (CURRENT, "--context=posing --as=two --as-user-extra=k=m --as-user-extra=new=n"),
 )]
 
-options = None
 folder = None
 
 
@@ -157,12 +152,31 @@ def ask(case, command):
     return (notes.requests[0] if notes.requests else None), (done.stdout + done.stderr).strip()
 
 
-def ask_kubectl(case):
-    return ask(case, [options.kubectl, "get", "--raw", "/"])[0]
+def ask_kubectl(kubectl, case):
+    return ask(case, [kubectl, "get", "--raw", "/"])[0]
+
+
+def use_folder(path):
+    global folder
+    folder = path
+    make_authority(folder, "ca")
+    make_certificate(folder, "server", "ca", "/CN=server", "DNS:localhost,IP:127.0.0.1")
+
+
+def write_record(path, requests):
+    lines = sorted(f"{json.dumps(name)}: {json.dumps(request, sort_keys=True)}" for name, request in requests)
+    path.write_text("{\n" + ",\n".join(lines) + "\n}\n")
 
 
 class Flags(unittest.TestCase):
     maxDiff = None
+
+    @pytest.fixture(autouse=True)
+    def prepare(self, kubectl, pytestconfig, module_folder):
+        self.kubectl = kubectl
+        use_folder(module_folder)
+        if pytestconfig.option.record:
+            write_record(RECORDED, ((name_of(case), ask_kubectl(kubectl, case)) for case in CASES))
 
     def test_as_kubectl_takes_them(self):
         recorded = json.loads(RECORDED.read_text())
@@ -171,9 +185,9 @@ class Flags(unittest.TestCase):
         for case in CASES:
             with self.subTest(case=name_of(case)):
                 wanted = recorded[name_of(case)]
-                if options.kubectl:
-                    self.assertEqual(ask_kubectl(case), wanted, "kubectl does otherwise by now")
-                got, sentence = ask(case, [options.leasehold, "status", "none", "--timeout=20s"])
+                if self.kubectl:
+                    self.assertEqual(ask_kubectl(self.kubectl, case), wanted, "kubectl does otherwise by now")
+                got, sentence = ask(case, [LEASEHOLD, "status", "none", "--timeout=20s"])
                 if got and "http://" in " ".join(case[1]) + case_server(case):
                     got.pop("authorization", None)  # kubectl never tells a server without TLS; ours does where http:// is written
                 self.assertEqual(got, wanted, sentence)
@@ -184,26 +198,3 @@ class Flags(unittest.TestCase):
 def case_server(case):
     """The cluster's own server, where the flags name none."""
     return "http://" if not any(flag.startswith("--server") for flag in case[1]) and {"--context=plain", "--context=half"} & set(case[1]) else ""
-
-
-def main():
-    global options, folder
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--leasehold", metavar="PROGRAM", type=pathlib.Path)
-    parser.add_argument("--kubectl", metavar="PROGRAM", type=pathlib.Path)
-    parser.add_argument("--write", action="store_true")
-    options = parser.parse_args()
-    options.leasehold = options.leasehold and options.leasehold.resolve()
-    with tempfile.TemporaryDirectory(prefix="leasehold-flags-") as name:
-        folder = pathlib.Path(name)
-        make_authority(folder, "ca")
-        make_certificate(folder, "server", "ca", "/CN=server", "DNS:localhost,IP:127.0.0.1")
-        if options.write:
-            lines = sorted(f"{json.dumps(name_of(case))}: {json.dumps(ask_kubectl(case), sort_keys=True)}" for case in CASES)
-            RECORDED.write_text("{\n" + ",\n".join(lines) + "\n}\n")
-            return
-        unittest.main(argv=sys.argv[:1])
-
-
-if __name__ == "__main__":
-    main()

@@ -1,23 +1,20 @@
-#!/usr/bin/env python3
 """No kubeconfig that the tests leave on disk leads to another host.
 
 An address of a test's network namespace belongs to a stranger outside of it. So servers and proxies have loopback addresses, or names that are
 reserved and never resolve (RFC 6761). This test only reads the files. tests/node/life.py reads those of a running node.
-
-Usage: kubeconfig_hosts.py LEASEHOLD
 """
 from __future__ import annotations
 
 import ipaddress
 import pathlib
 import re
-import sys
 import tempfile
 import unittest
 import urllib.parse
 from collections.abc import Iterable
 
 from interop.realserver import REPOSITORY, RealServer
+from support import LEASEHOLD
 
 URL = re.compile(r"""\b(?:server|proxy-url)"?: *['"]?(\w+://[^\s'",}]+)""")
 
@@ -53,10 +50,6 @@ class Hosts(unittest.TestCase):
         if why_not:
             self.skipTest(why_not)
         with tempfile.TemporaryDirectory() as folder:
-            server = torture.world.Dev(sys.argv[1], pathlib.Path(folder), net)
+            server = torture.world.Dev(str(LEASEHOLD), pathlib.Path(folder), net)
             self.addCleanup(server.close)
             self.assertEqual(other_hosts([server.path]), [])
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])

@@ -1,24 +1,20 @@
-#!/usr/bin/env python3
 """Kubeconfigs as people and programs write them: where kubectl sends a request, Leasehold sends the same one.
 
-    kubeconfig_written.py --leasehold build/release/leasehold        compares with what kubectl sent when the file was written
-    kubeconfig_written.py --leasehold … --kubectl PATH               asks kubectl afresh, and checks that it still does that
-    kubeconfig_written.py --kubectl PATH --write                     writes kubeconfig/written.json
+With --no-peers, it compares only with kubeconfig/written.json, which --record writes anew.
 
 What kubectl refuses is listed in REFUSED where Leasehold refuses it, too. The rest it has always read: a token that is a number, say.
 """
 from __future__ import annotations
 
-import argparse
 import base64
 import json
 import pathlib
-import sys
-import tempfile
 import unittest
 from typing import Any
 
+import pytest
 from interop import kubeconfig_flags
+from support import LEASEHOLD
 
 world: Any = kubeconfig_flags  # which has no annotations
 
@@ -92,16 +88,21 @@ CASES: dict[str, str] = {
 REFUSED = {"insecure-skip-tls-verify: 1", "insecure-skip-tls-verify: maybe", "token: !!binary of no base64", "the context's cluster is missing",
            "no current context", "oidc, expired", "oidc without a token", "oidc beside a plugin", "another provider"}
 
-options = argparse.Namespace()
 
-
-def ask_kubectl(config: str) -> Request | None:
-    request: Request | None = world.ask((config, []), [options.kubectl, "get", "--raw", "/"])[0]
+def ask_kubectl(kubectl: pathlib.Path | None, config: str) -> Request | None:
+    request: Request | None = world.ask((config, []), [kubectl, "get", "--raw", "/"])[0]
     return request
 
 
 class Written(unittest.TestCase):
     maxDiff = None
+
+    @pytest.fixture(autouse=True)
+    def prepare(self, kubectl: pathlib.Path | None, pytestconfig: pytest.Config, module_folder: pathlib.Path) -> None:
+        self.kubectl = kubectl
+        world.use_folder(module_folder)
+        if pytestconfig.option.record:
+            world.write_record(RECORDED, ((name, ask_kubectl(kubectl, config)) for name, config in CASES.items()))
 
     def test_the_same_request_as_kubectls(self) -> None:
         recorded = json.loads(RECORDED.read_text())
@@ -110,32 +111,10 @@ class Written(unittest.TestCase):
         for name, config in CASES.items():
             with self.subTest(name):
                 wanted = recorded[name]
-                if options.kubectl:
-                    self.assertEqual(ask_kubectl(config), wanted, "kubectl does otherwise by now")
-                got, sentence = world.ask((config, []), [options.leasehold, "status", "none", "--timeout=20s"])
+                if self.kubectl:
+                    self.assertEqual(ask_kubectl(self.kubectl, config), wanted, "kubectl does otherwise by now")
+                got, sentence = world.ask((config, []), [LEASEHOLD, "status", "none", "--timeout=20s"])
                 self.assertEqual(got, wanted, sentence)
                 self.assertEqual(name in REFUSED or "certificate" in sentence, got is None, sentence)
                 if got is None:
                     self.assertRegex(sentence, r"^leasehold status: \S.{20,}$")
-
-
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--leasehold", metavar="PROGRAM", type=pathlib.Path)
-    parser.add_argument("--kubectl", metavar="PROGRAM", type=pathlib.Path)
-    parser.add_argument("--write", action="store_true")
-    parser.parse_args(namespace=options)
-    options.leasehold = options.leasehold and options.leasehold.resolve()
-    with tempfile.TemporaryDirectory(prefix="leasehold-written-") as folder:
-        world.folder = pathlib.Path(folder)
-        world.make_authority(world.folder, "ca")
-        world.make_certificate(world.folder, "server", "ca", "/CN=server", "DNS:localhost,IP:127.0.0.1")
-        if options.write:
-            lines = sorted(f"{json.dumps(name)}: {json.dumps(ask_kubectl(config), sort_keys=True)}" for name, config in CASES.items())
-            RECORDED.write_text("{\n" + ",\n".join(lines) + "\n}\n")
-            return
-        unittest.main(argv=sys.argv[:1])
-
-
-if __name__ == "__main__":
-    main()

@@ -1,22 +1,18 @@
-#!/usr/bin/env python3
 """kubectl 1.29, 1.33 and 1.36 against `leasehold dev`, and 1.36 against kube-apiserver beside it: the same commands, the same words.
-
-    tests/python tests/interop/kubectl.py --leasehold build/release/leasehold [-k PATTERN]
 
 Each step is a command, what it reads, its exit code and what it must print. A step that is marked SAME must print on both servers the
 same, but for versions, uids, times and ages.
 """
-import argparse
 import os
 import pathlib
 import re
 import subprocess
-import sys
 import tempfile
-import time
 import unittest
 
+import pytest
 from interop.realserver import RealServer, programs
+from support import LEASEHOLD
 from support.process import die_with_parent, wait_for
 from support.server import DevServer
 
@@ -181,8 +177,14 @@ STEPS = {
     ],
 }
 
-options = None
-folder = None
+folder = peers = None
+
+
+@pytest.fixture(scope="module", autouse=True)
+def prepare(module_folder):
+    global folder, peers
+    folder = module_folder
+    peers = programs("etcd", "kube-apiserver", "kubectl", "kubectl-1.29", "kubectl-1.33")
 
 
 def neutral(text):
@@ -217,7 +219,7 @@ class Kubectl:
 
 
 def start_dev():
-    return DevServer(options.leasehold, kubeconfig=pathlib.Path(tempfile.mkdtemp(dir=folder)) / "kubeconfig", preexec_fn=die_with_parent)
+    return DevServer(LEASEHOLD, kubeconfig=pathlib.Path(tempfile.mkdtemp(dir=folder)) / "kubeconfig", preexec_fn=die_with_parent)
 
 
 class AgainstDev(unittest.TestCase):
@@ -243,7 +245,7 @@ def each_version(steps):
     def test(self):
         for name in ("kubectl-1.29", "kubectl-1.33", "kubectl"):
             with self.subTest(kubectl=name), start_dev() as dev:
-                self.play(Kubectl(options.programs / name, dev.kubeconfig), steps)
+                self.play(Kubectl(peers / name, dev.kubeconfig), steps)
     return test
 
 
@@ -255,7 +257,7 @@ class Watches(unittest.TestCase):
     def test_a_watch_prints_each_change(self):
         for name in ("kubectl-1.29", "kubectl-1.33", "kubectl"):
             with self.subTest(kubectl=name), start_dev() as dev:
-                kubectl = Kubectl(options.programs / name, dev.kubeconfig)
+                kubectl = Kubectl(peers / name, dev.kubeconfig)
                 self.assertEqual(kubectl.run("create -f -", LEASE % "h")[0], 0)
                 watch = kubectl.start("get leases -w --no-headers")
                 try:
@@ -276,19 +278,19 @@ class Command(unittest.TestCase):
     def test_dev_runs_kubectl(self):
         for name in ("kubectl-1.29", "kubectl-1.33", "kubectl"):
             with self.subTest(kubectl=name):
-                kubectl = Kubectl(options.leasehold, "/missing")
-                self.assertEqual(kubectl.run(f"dev -- {options.programs / name} get leases", None), (0, "No resources found in default namespace."))
-                self.assertEqual(kubectl.run(f"dev -- {options.programs / name} get lease none", None)[0], 1)
+                kubectl = Kubectl(LEASEHOLD, "/missing")
+                self.assertEqual(kubectl.run(f"dev -- {peers / name} get leases", None), (0, "No resources found in default namespace."))
+                self.assertEqual(kubectl.run(f"dev -- {peers / name} get lease none", None)[0], 1)
 
 
 class Plugin(unittest.TestCase):
     def test_kubectl_finds_and_runs_it(self):
         place = pathlib.Path(tempfile.mkdtemp(dir=folder))
         for link in ("kubectl-leasehold", "kubectl_complete-leasehold"):
-            (place / link).symlink_to(options.leasehold)
+            (place / link).symlink_to(LEASEHOLD)
         for name in ("kubectl-1.29", "kubectl-1.33", "kubectl"):
             with self.subTest(kubectl=name), start_dev() as dev:
-                kubectl = Kubectl(options.programs / name, dev.kubeconfig)
+                kubectl = Kubectl(peers / name, dev.kubeconfig)
                 kubectl.environment["PATH"] = f"{place}:{kubectl.environment['PATH']}"
                 code, listed = kubectl.run("plugin list", None)
                 self.assertEqual(code, 0, listed)
@@ -306,28 +308,8 @@ class BesideTheRealServer(unittest.TestCase):
     def test_the_same_words(self):
         with RealServer() as real:
             wait_for(lambda: "default" in real.kubectl("get", "namespaces"), "the namespace default", PATIENCE_S)
-            theirs = Kubectl(options.programs / "kubectl", real.kubeconfig())
+            theirs = Kubectl(peers / "kubectl", real.kubeconfig())
             for title, steps in STEPS.items():
                 with self.subTest(title), start_dev() as dev:
-                    compared = AgainstDev.play(self, Kubectl(options.programs / "kubectl", dev.kubeconfig), steps, theirs)
+                    compared = AgainstDev.play(self, Kubectl(peers / "kubectl", dev.kubeconfig), steps, theirs)
                     print(f"  {title}: {compared} of {len(steps)} commands print the same on kube-apiserver", flush=True)
-
-
-def main():
-    global options, folder
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--leasehold", required=True, type=pathlib.Path)
-    parser.add_argument("-k", action="append", default=[])
-    options, rest = parser.parse_known_args()
-    options.leasehold = options.leasehold.resolve()
-    options.programs = programs("etcd", "kube-apiserver", "kubectl", "kubectl-1.29", "kubectl-1.33")
-    started = time.monotonic()
-    with tempfile.TemporaryDirectory(prefix="leasehold-kubectl-") as folder:
-        chosen = [word for pattern in options.k for word in ("-k", pattern)]
-        result = unittest.main(argv=[sys.argv[0], *chosen, *rest], exit=False, verbosity=2).result
-    print(f"kubectl: {result.testsRun} tests in {time.monotonic() - started:.0f} s")
-    sys.exit(not result.wasSuccessful() or result.testsRun == 0)
-
-
-if __name__ == "__main__":
-    main()

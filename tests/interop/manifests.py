@@ -1,22 +1,28 @@
-#!/usr/bin/env python3
 """Every manifest in deploy/ is taken by the real server, strictly and without being kept, those for the Prometheus Operator by its own
 schemas; and deployment.yaml grants what rbac.yaml does.
-
-    tests/python tests/interop/manifests.py
 """
 import json
 import re
 import subprocess
-import sys
 import unittest
 
-from interop.realserver import ADMIN, HERE, REPOSITORY, RealServer
+import pytest
+from interop.realserver import ADMIN, HERE, REPOSITORY
 from support.process import wait_for
 
 DEPLOY = REPOSITORY / "deploy"
 # What Prometheus and Grafana read, systemd, Helm, kubectl itself, and people.
 OTHERS = {"prometheus-rules.yml", "grafana-dashboard.json", "leasehold@.service", "candidate@.service", "kustomization.yaml", "helm-plugin", "README.md"}
 server = None
+
+
+@pytest.fixture(scope="module", autouse=True)
+def prepare(real_server):
+    global server
+    server = real_server
+    folder = subprocess.run([HERE / "build-prometheus.sh"], check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
+    server.kubectl("create", "-f", f"{folder}/kinds.yaml")
+    server.kubectl("wait", "--for=condition=Established", "--timeout=60s", "-f", f"{folder}/kinds.yaml")
 
 
 def objects(path):
@@ -86,16 +92,3 @@ class Manifests(unittest.TestCase):
 
     def test_one_manifest_is_enough(self):
         self.assertEqual(objects(DEPLOY / "deployment.yaml")[:-1], objects(DEPLOY / "rbac.yaml"))
-
-
-def take_operator_kinds():
-    folder = subprocess.run([HERE / "build-prometheus.sh"], check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
-    server.kubectl("create", "-f", f"{folder}/kinds.yaml")
-    server.kubectl("wait", "--for=condition=Established", "--timeout=60s", "-f", f"{folder}/kinds.yaml")
-
-
-if __name__ == "__main__":
-    with RealServer() as server:
-        take_operator_kinds()
-        program = unittest.main(verbosity=2, exit=False)
-    sys.exit(not program.result.wasSuccessful())

@@ -1,23 +1,20 @@
-#!/usr/bin/env python3
 """Members on the real server: Pods are created, become ready, are labelled, end and come again; `members` and `watch --members` follow.
-
-    tests/python tests/interop/members.py --leasehold build/release/leasehold [-k PATTERN] [--keep]
 
 Ours may do what deploy/rbac-pods.yaml and deploy/rbac.yaml say, and nothing else. There is no kubelet: a Pod stays Pending until its
 status is written, as a kubelet does it, and one that has a node ends in two steps. The embedded server has neither a grace period
 nor a restart that closes watches in its own way; this is what these tests are for.
 """
-import argparse
 import json
 import os
 import pathlib
-import sys
 import tempfile
 import unittest
 
+import pytest
 from interop import stages_world
-from interop.realserver import NAMESPACE, REPOSITORY, RESTRICTED, ApiError, RealServer
-from interop.stages_world import Candidate
+from interop.realserver import NAMESPACE, REPOSITORY, RESTRICTED, ApiError
+from support import LEASEHOLD
+from support.candidate import json_lines
 from support.process import wait_for
 
 PODS = f"/api/v1/namespaces/{NAMESPACE}/pods"
@@ -28,8 +25,14 @@ BINDING = f"leasehold-pods-{RESTRICTED}"
 PATIENCE_S = 60
 SETTINGS = ["--lease-duration", "4s", "--renew-deadline", "2500ms", "--retry-period", "500ms"]
 
-options = None
 server = None
+
+
+@pytest.fixture(scope="module", autouse=True)
+def prepare(real_server):
+    global server
+    server = real_server
+    grant()
 
 
 def may_read_pods():
@@ -54,17 +57,17 @@ def revoke():
     wait_for(lambda: not may_read_pods(), "the Role out of effect", PATIENCE_S)
 
 
-class Program(Candidate):
+class Program(stages_world.Program):
     """One command of ours."""
 
     def __init__(self, name, folder, *arguments):
         where = ["--kubeconfig", server.kubeconfig(RESTRICTED), "-n", NAMESPACE]
         # The variables of the caller are none of its business.
         clean = [part for key in os.environ if key.startswith(("LEASEHOLD_", "POD_")) for part in ("-u", key)]
-        super().__init__(name, folder, {}, ["env", *clean, options.leasehold, *arguments, *where])
+        super().__init__(name, folder, ["env", *clean, LEASEHOLD, *arguments, *where])
 
     def lines(self):
-        return [json.loads(line) for line in self.out_path.read_text().split("\n")[:-1]]
+        return json_lines(self.out_path)
 
     def events(self):
         """Of members."""
@@ -79,19 +82,16 @@ class Program(Candidate):
 class Members(unittest.TestCase):
     def setUp(self):
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix=f"{self._testMethodName}-", dir=server.folder))
-        self.programs = []
+        self.candidates = []
 
     def tearDown(self):
-        for program in self.programs:
+        for program in self.candidates:
             if program.alive():
                 program.terminate()
                 program.wait(PATIENCE_S)
         for pod in server.request("GET", PODS)["items"]:
             self.remove(pod["metadata"]["name"])
         server.delete_lease(LEASE)
-
-    def tell(self):
-        return "\n".join(program.tell() for program in self.programs)
 
     # ---- Pods ----
 
@@ -120,15 +120,15 @@ class Members(unittest.TestCase):
     # ---- ours ----
 
     def ours(self, name, *arguments):
-        self.programs.append(Program(name, self.folder, *arguments))
-        return self.programs[-1]
+        self.candidates.append(Program(name, self.folder, *arguments))
+        return self.candidates[-1]
 
     def watch(self, *more, name="watch"):
         return self.ours(name, "watch", "--members", "-o", "json", *SELECTED, *more)
 
     def once(self, *arguments):
         """Runs a command to its end: exit code, stdout, stderr."""
-        done = self.ours(f"once-{len(self.programs)}", *arguments)
+        done = self.ours(f"once-{len(self.candidates)}", *arguments)
         code = done.wait(PATIENCE_S)
         return code, done.out_path.read_text(), done.log_path.read_text()
 
@@ -254,29 +254,3 @@ class Members(unittest.TestCase):
             self.assertEqual((code, status["leader"], status["address"], err), (0, "a", None, ""))
         finally:
             grant()
-
-
-class Result(stages_world.Result):
-    def explain(self, test):
-        self.stream.writeln(test.tell())
-
-
-def main():
-    global options, server
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--leasehold", required=True, type=lambda text: pathlib.Path(text).resolve(strict=True))
-    parser.add_argument("-k", metavar="PATTERN", default="", help="only tests whose name contains it")
-    parser.add_argument("--keep", action="store_true", help="keep the folder with logs")
-    options = parser.parse_args()
-    suite = unittest.TestSuite()
-    suite.addTests(test for test in unittest.defaultTestLoader.loadTestsFromTestCase(Members) if options.k in test.id())
-    with RealServer(keep=options.keep) as server:
-        grant()
-        result = unittest.TextTestRunner(stream=sys.stdout, verbosity=2, resultclass=Result).run(suite)
-    failed = suite.countTestCases() - result.passed
-    print(f"{result.passed} passed, {failed} failed")
-    return 1 if failed or not result.testsRun else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())

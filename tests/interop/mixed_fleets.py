@@ -1,28 +1,23 @@
-#!/usr/bin/env python3
 """Ours and the electors that people run today, on one Lease of the real server: each takes over from the other.
-
-    tests/python tests/interop/mixed_fleets.py --leasehold build/release/leasehold --stamper build/release/stamper [-k FLEET] [--keep]
 
 A fleet is one of ours and one of theirs. All fleets go through the same rounds at once: the leader is killed, asked to leave, frozen
 or hangs until the other works, and the API is away for less and for more than the renew deadline. Every worker stamps the boot time
 while its elector believes that it leads. Foreign electors overlap by themselves: an overlap is charged to the one that began before
 the other's lease had passed, by the record, else to the one that held on. Ours may never be charged, nor work beyond its lease.
 """
-import argparse
 import bisect
 import datetime
 import json
 import pathlib
-import signal
-import sys
 import tempfile
 import time
 
-from interop import stages_world
+import pytest
 from interop.electors import Stand, client_go, fabric8, npm, python
-from interop.realserver import ADMIN, NAMESPACE, RESTRICTED, RealServer
-from interop.stages_world import SECOND, SLACK_NS, Candidate, Stint, boot_ns, connected_to, overlaps
+from interop.realserver import ADMIN, NAMESPACE, RESTRICTED
+from interop.stages_world import SECOND, SLACK_NS, Program, Stint, boot_ns, connected_to, overlaps
 from interop.witness import Witness
+from support import LEASEHOLD, STAMPER
 from support.process import tree_of
 from support.proxy import Proxy
 
@@ -40,7 +35,6 @@ ROUNDS = [("hang", THEIRS), ("hang", OURS), ("kill", THEIRS), ("kill", OURS), ("
 SHORT = 9  # of them
 
 server = None
-options = None
 
 
 class Leases(Witness):
@@ -74,15 +68,15 @@ class Leases(Witness):
         return ends[-1] if ends else None
 
 
-class Member(Candidate):
+class Member(Program):
     """One elector with everything it started; its worker is a process of its own."""
 
     def __init__(self, fleet, side, turn):
         self.fleet, self.side = fleet, side
         self.identity = f"{side}-{turn}"
         self.proxy = fleet.proxies[side]
-        stand = Stand(self.identity, fleet.kubeconfigs[side], fleet.lease, LEASE_S, DEADLINE_S, RETRY_S, options.stamper, fleet.folder / f"{self.identity}.stamps")
-        super().__init__(self.identity, fleet.folder, {}, (ours(fleet.settings) if side == OURS else fleet.command)(stand))
+        stand = Stand(self.identity, fleet.kubeconfigs[side], fleet.lease, LEASE_S, DEADLINE_S, RETRY_S, STAMPER, fleet.folder / f"{self.identity}.stamps")
+        super().__init__(self.identity, fleet.folder, (ours(fleet.settings) if side == OURS else fleet.command)(stand))
 
     def connected(self):
         return connected_to(tree_of(self.process.pid), self.proxy.port)
@@ -111,7 +105,7 @@ class Member(Candidate):
 
 def ours(settings):
     def command(stand):
-        return [options.leasehold, "run", stand.lock, "--kubeconfig", stand.kubeconfig, "-n", NAMESPACE, "--identity", stand.identity,
+        return [LEASEHOLD, "run", stand.lock, "--kubeconfig", stand.kubeconfig, "-n", NAMESPACE, "--identity", stand.identity,
                 *(f"--{name}={value}" for name, value in settings.items()), "--", stand.stamper, stand.stamps]
 
     return command
@@ -290,17 +284,13 @@ def show(all_fleets, rounds, witness):
     width = max(len(fleet.name) for fleet in all_fleets)
     print("seconds from the fault to the other's work; after an outage: from readiness to work. > theirs suffers, < ours suffers")
     print(" " * width, *(f"{fault + ('>' if side == THEIRS else '<'):>9}" for fault, side in rounds), f"{'overlap':>9}")
-    verdicts = [verdict(fleet, witness) for fleet in all_fleets]
-    for fleet, (_, word) in zip(all_fleets, verdicts):
+    for fleet in all_fleets:
         cells = [f"{fleet.cells[r] / SECOND:9.2f}" if r in fleet.cells else f"{'-':>9}" for r in rounds]
-        print(f"{fleet.name:{width}}", *cells, word)
-    for sentence in (sentence for sentences, _ in verdicts for sentence in sentences):
-        print(sentence)
-    return sum(bool(sentences) for sentences, _ in verdicts)
+        print(f"{fleet.name:{width}}", *cells, verdict(fleet, witness)[1])
 
 
 def run(all_fleets, rounds, folder):
-    """Gives the number of fleets with which something was wrong."""
+    """Returns the witness."""
     grant(all_fleets)
     witness = Leases()
     for fleet in all_fleets:
@@ -327,30 +317,21 @@ def run(all_fleets, rounds, folder):
             for side in fleet.now:
                 fleet.end(side)
     wait_all(those, lambda fleet: all(member.idle() for member in fleet.members), "all workers end with their electors")
-    return show(all_fleets, rounds, witness)
+    show(all_fleets, rounds, witness)
+    return witness
 
 
-def main():
-    global server, options
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--leasehold", required=True, type=lambda p: pathlib.Path(p).resolve(strict=True))
-    parser.add_argument("--stamper", required=True, type=lambda p: pathlib.Path(p).resolve(strict=True))
-    parser.add_argument("-k", metavar="FLEET", default="", help="only fleets whose name contains it")
-    parser.add_argument("--short", action="store_true", help="each fault of either side, but one outage only")
-    parser.add_argument("--keep", action="store_true", help="keep the folder with logs and stamps")
-    options = parser.parse_args()
-    chosen = [fleet for fleet in fleets() if options.k in fleet.name]
-    if not chosen:
-        parser.error(f"no fleet is called like {options.k}")
-    rounds = ROUNDS[:SHORT] if options.short else ROUNDS
-    signal.signal(signal.SIGTERM, lambda *unused: sys.exit(1))
-    began = time.monotonic()
-    with RealServer(keep=options.keep) as server:
-        stages_world.server = server
-        failed = run(chosen, rounds, pathlib.Path(tempfile.mkdtemp(dir=server.folder)))
-    print(f"{len(rounds)} rounds, {time.monotonic() - began:.0f} s\n{len(chosen) - failed} passed, {failed} failed")
-    return 1 if failed else 0
+@pytest.fixture(scope="module")
+def witness(real_server, request):
+    """Plays the rounds with the fleets of all selected tests at once."""
+    global server
+    server = real_server
+    chosen = [item.callspec.params["fleet"] for item in request.session.items if item.module is request.module]
+    rounds = ROUNDS if request.config.option.all_rounds else ROUNDS[:SHORT]
+    return run(chosen, rounds, pathlib.Path(tempfile.mkdtemp(dir=server.folder)))
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+@pytest.mark.parametrize("fleet", fleets(), ids=lambda fleet: fleet.lease.removeprefix("fleet-"))
+def test_each_takes_over(fleet, witness):
+    sentences, _ = verdict(fleet, witness)
+    assert not sentences, "\n".join(sentences)

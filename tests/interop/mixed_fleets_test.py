@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Whom the judge of mixed_fleets.py charges, by records and stamps made up here: on the real server these happen by chance."""
 import datetime
 import json
@@ -72,7 +71,3 @@ class Judge(unittest.TestCase):
         self.write(0, OURS)
         self.work(OURS, 0, 5.1)
         self.assertEqual(self.charged(), 1)
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -1,15 +1,13 @@
-#!/usr/bin/env python3
-"""The real API server is away, frozen, restarted, has forgotten its history, or rejects what ours ask.
-
-    tests/python tests/interop/outages.py --leasehold build/release/leasehold [--stamper FILE] [-k PATTERN] [--keep]
-"""
+"""The real API server is away, frozen, restarted, has forgotten its history, or rejects what ours ask."""
 import json
-import sys
 
+import pytest
 from interop import stages_world as world
 from interop.realserver import NAMESPACE, RESTRICTED, ApiError
 from interop.stages_world import LOCK, LONG, REPORTS, SECOND, Ours, Stage, boot_ns, kill_after_ns, note
 from support.process import wait_for
+
+pytestmark = pytest.mark.usefixtures("audited_server")
 
 NO_SEATS = "no-seats"
 FLOW_SCHEMAS = "/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas"
@@ -180,7 +178,3 @@ class Long(Stage):
         a.terminate()
         stint = self.wait_stint(asked, [b])
         self.assertLess(stint.first - a.stints()[-1].last, self.settings["lease"] * SECOND / 2, "a release must spare the wait")
-
-
-if __name__ == "__main__":
-    sys.exit(world.main(__doc__, Short, Long, audit=True))

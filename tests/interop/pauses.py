@@ -1,21 +1,19 @@
-#!/usr/bin/env python3
-"""`run --on-outage=pause` on the real API server: frozen work continues if no other candidate has led, and only then.
-
-    tests/python tests/interop/pauses.py --leasehold build/release/leasehold [--stamper FILE] [-k PATTERN] [--keep]
-"""
+"""`run --on-outage=pause` on the real API server: frozen work continues if no other candidate has led, and only then."""
 from __future__ import annotations
 
 import json
 import pathlib
 import signal
-import sys
 from typing import Any, Callable
 
+import pytest
 from interop import stages_world as world
 from interop.realserver import RESTRICTED
 from interop.stages_world import LOCK, REPORTS, SECOND, ClientGo, Ours, Stage, boot_ns, kill_after_ns, note
-from support.process import is_alive, wait_for, whole_lines
+from support.process import is_alive, wait_for
 from support.proxy import LOSE_BOTH, PASS, Proxy
+
+pytestmark = pytest.mark.usefixtures("real_server")
 
 TRIES = 3  # a busy machine may need another
 
@@ -27,8 +25,7 @@ class Pausing(Ours):
 
     def saw(self, event: str) -> list[Any]:
         """The events of that name, so far."""
-        lines = whole_lines(self.events_path)
-        return [found for found in map(json.loads, lines) if found["event"] == event]
+        return [found for found in self.events() if found["event"] == event]
 
 
 class Pauses(Stage):
@@ -131,7 +128,3 @@ class Pauses(Stage):
 
     def test_frozen_work_is_killed_if_client_go_has_led(self) -> None:
         self.loses(ClientGo)
-
-
-if __name__ == "__main__":
-    sys.exit(world.main(__doc__, Pauses))

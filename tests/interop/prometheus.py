@@ -1,29 +1,28 @@
-#!/usr/bin/env python3
-"""What Prometheus says to our metrics, alert rules and dashboard, by its own promtool. The kinds of its operator are tried in manifests.py.
-
-    tests/python tests/interop/prometheus.py --leasehold build/release/leasehold
-"""
-import argparse
+"""What Prometheus says to our metrics, alert rules and dashboard, by its own promtool. The kinds of its operator are tried in manifests.py."""
+import functools
 import http.client
 import json
-import pathlib
 import re
 import subprocess
-import sys
 import tempfile
 import unittest
 
 from interop.realserver import HERE, REPOSITORY
+from support import LEASEHOLD
 from support.process import die_with_parent, wait_for
 from support.server import free_ports
 
 PATIENCE_S = 60
 METRIC = r"(?:leasehold|leader_election)_\w+"
-options = None
+
+
+@functools.cache
+def tools():
+    return subprocess.run([HERE / "build-prometheus.sh"], check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
 
 
 def promtool(*arguments, stdin=""):
-    return subprocess.run([options.promtool, *arguments], input=stdin, capture_output=True, text=True, timeout=PATIENCE_S)
+    return subprocess.run([f"{tools()}/promtool", *arguments], input=stdin, capture_output=True, text=True, timeout=PATIENCE_S)
 
 
 def questions():
@@ -77,7 +76,7 @@ class Prometheus(unittest.TestCase):
         with tempfile.NamedTemporaryFile("w") as key:
             key.write("sixteen and more characters")
             key.flush()
-            candidate = subprocess.Popen([options.leasehold, "dev", "--", "sh", "-c", script, options.leasehold, key.name, f"127.0.0.1:{port}"],
+            candidate = subprocess.Popen([LEASEHOLD, "dev", "--", "sh", "-c", script, LEASEHOLD, key.name, f"127.0.0.1:{port}"],
                                          stdout=subprocess.DEVNULL, preexec_fn=die_with_parent)
             try:
                 text = wait_for(lambda: self.scrape(port), "a renewal in the metrics", PATIENCE_S)
@@ -100,13 +99,3 @@ class Prometheus(unittest.TestCase):
             return None
         finally:
             connection.close()
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--leasehold", required=True, type=pathlib.Path)
-    options, rest = parser.parse_known_args()
-    options.leasehold = options.leasehold.resolve()
-    folder = subprocess.run([HERE / "build-prometheus.sh"], check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
-    options.promtool = pathlib.Path(folder) / "promtool"
-    unittest.main(argv=[sys.argv[0], *rest], verbosity=2)

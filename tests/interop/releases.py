@@ -1,20 +1,19 @@
-#!/usr/bin/env python3
-"""`leasehold release` on the real API server: the lease of a leader that was killed ends with it, and a late write of the dead does no harm.
-
-    tests/python tests/interop/releases.py --leasehold build/release/leasehold [--stamper FILE] [-k PATTERN] [--keep]
-"""
+"""`leasehold release` on the real API server: the lease of a leader that was killed ends with it, and a late write of the dead does no harm."""
 from __future__ import annotations
 
 import pathlib
 import subprocess
-import sys
 from typing import Any
 
+import pytest
 from interop import stages_world as world
 from interop.realserver import NAMESPACE, RESTRICTED
 from interop.stages_world import LOCK, LONG, REPORTS, SECOND, Ours, Stage, boot_ns, note
+from support import LEASEHOLD
 from support.process import die_with_parent, wait_for
 from support.proxy import HOLD_REQUESTS, Proxy
+
+pytestmark = pytest.mark.usefixtures("audited_server")
 
 TRIES = 3  # a busy machine may need another
 
@@ -27,7 +26,7 @@ class Sheltered(Ours):
         super().__init__(name, folder, settings, REPORTS._replace(user=user), "--local-lock", file, "--renew-interval", "1s",
                          "--user-agent", f"candidate-{name}")
         self.lock = REPORTS
-        command = [world.options.leasehold, "release", LOCK, "--kubeconfig", world.server.kubeconfig(RESTRICTED), "-n", NAMESPACE, "--keep-running",
+        command = [LEASEHOLD, "release", LOCK, "--kubeconfig", world.server.kubeconfig(RESTRICTED), "-n", NAMESPACE, "--keep-running",
                    "--children-hold-lock", "--local-lock", file]
         with open(folder / f"{name}.release", "ab") as log:
             self.releaser = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, preexec_fn=die_with_parent)
@@ -84,7 +83,3 @@ class Releases(Stage):
             wait_for(self.refused, "the late write to be refused", 15)
             self.wait_renewed("b", boot_ns())
             self.assertEqual(len(b.stints()), 1, "the work of the new leader was not disturbed")
-
-
-if __name__ == "__main__":
-    sys.exit(world.main(__doc__, Releases, audit=True))

@@ -1,28 +1,28 @@
-#!/usr/bin/env python3
 """Candidates on the real server with what deploy/rbac*.yaml grant, less one verb: each names what is missing, and goes on once it is there.
-
-    tests/python tests/interop/rights.py --leasehold build/release/leasehold [--stamper FILE] [-k PATTERN] [--keep]
 
 Each test has a lock of each kind and an account of its own for it. Without `watch` they poll; without `patch` and `create` of
 rbac-notices.yaml they lead and tell nobody.
 """
 import subprocess
-import sys
 
+import pytest
 from interop import stages_world as world
 from interop.realserver import ADMIN, NAMESPACE, REPOSITORY, ApiError
-from interop.stages_world import SECOND, WHOLE, Candidate, Ours, Stage, boot_ns, standing
+from interop.stages_world import SECOND, WHOLE, Ours, Program, Stage, boot_ns, standing
+from support import LEASEHOLD
 from support.process import wait_for
+
+pytestmark = pytest.mark.usefixtures("real_server")
 
 RESOURCES = {"lease": ("coordination.k8s.io", "leases"), "configmap": ("", "configmaps")}
 
 
-class Bare(Candidate):
+class Bare(Program):
     """`leasehold candidate`: no work, events on stdout."""
 
     def __init__(self, name, folder, settings, lock):
         self.lock = lock
-        super().__init__(name, folder, settings, standing("candidate", name, settings, lock))
+        super().__init__(name, folder, standing("candidate", name, settings, lock))
 
 
 def complaints(run):
@@ -95,7 +95,7 @@ class Rights(Stage):
             leader = self.wait_stint(began, runs).candidate
             other = next(run for run in runs if run is not leader)
             self.wait_connected([other])
-            command = [world.options.leasehold, "transfer", lock.name, "--to", other.name, "--lock", dialect, "--lock-name", lock.name, "-n", NAMESPACE,
+            command = [LEASEHOLD, "transfer", lock.name, "--to", other.name, "--lock", dialect, "--lock-name", lock.name, "-n", NAMESPACE,
                        "--kubeconfig", world.server.kubeconfig(ADMIN)]
             done = subprocess.run(command, capture_output=True, text=True, timeout=90, stdin=subprocess.DEVNULL)
             self.assertEqual((done.returncode, done.stdout, done.stderr), (0, f"{other.name}\n", ""))
@@ -107,7 +107,7 @@ class Rights(Stage):
         self.wait_stint(0, [run])
 
         def status():
-            command = [world.options.leasehold, "status", "--lock", "configmap", "--lock-name", lock.name, "--kubeconfig", world.server.kubeconfig(lock.user)]
+            command = [LEASEHOLD, "status", "--lock", "configmap", "--lock-name", lock.name, "--kubeconfig", world.server.kubeconfig(lock.user)]
             return subprocess.run(command, capture_output=True, text=True, timeout=60, stdin=subprocess.DEVNULL)
 
         done = status()
@@ -200,7 +200,3 @@ class OwnPod(Stage):
         self.assertTrue(self.patch("own", user="own"))
         self.assertFalse(self.patch("own", user=name), "a token that belongs to no Pod")
         self.assertTrue(self.patch("other", user=ADMIN))
-
-
-if __name__ == "__main__":
-    sys.exit(world.main(__doc__, Rights, Notices, OwnPod))

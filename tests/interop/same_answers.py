@@ -1,26 +1,21 @@
-#!/usr/bin/env python3
 """One list of requests, good and bad, to `leasehold dev` and to a kube-apiserver: both must answer alike.
 
-    same_answers.py --leasehold build/release/leasehold [-k PART]     asks both now, and the record too
-    same_answers.py --leasehold build/release/leasehold --recorded    asks ours, and compares with same_answers_recorded.json
-    same_answers.py --record                                          asks kube-apiserver and writes that file anew
-
 The requests are in same_answers_requests.py, what is compared in same_answers_judge.py, and which differences are known in
-same_answers_known.py: an unlisted difference fails, and so does a listed one that is no more.
+same_answers_known.py: an unlisted difference fails, and so does a listed one that is no more. With --no-peers, the answers of
+kube-apiserver come from same_answers_recorded.json, which --record writes anew.
 """
-import argparse
 import contextlib
 import http.client
 import json
 import pathlib
 import re
 import ssl
-import sys
 
 from interop.realserver import ADMIN, RealServer
 from interop.same_answers_judge import comparable, verdict
 from interop.same_answers_known import FAILED_BEFORE_1_36, KNOWN, REASONS
 from interop.same_answers_requests import REQUESTS, bytes_of
+from support import LEASEHOLD
 from support.process import die_with_parent
 from support.server import DevServer
 
@@ -31,9 +26,9 @@ PATIENCE_S = 10
 
 
 @contextlib.contextmanager
-def dev(program):
+def dev():
     """A function that opens a connection to a fresh `leasehold dev`, and no token: it knows none."""
-    with DevServer(program, preexec_fn=die_with_parent) as server:
+    with DevServer(LEASEHOLD, preexec_fn=die_with_parent) as server:
         yield lambda: http.client.HTTPConnection("127.0.0.1", server.port, timeout=PATIENCE_S), None
 
 
@@ -110,36 +105,18 @@ def write_record(answers):
     RECORDED.write_text("{\n" + ",\n".join(lines) + "\n}\n")
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--leasehold", help="the program")
-    parser.add_argument("--recorded", action="store_true", help="compare with what kube-apiserver answered when it was recorded")
-    parser.add_argument("--record", action="store_true", help="record kube-apiserver's answers")
-    parser.add_argument("-k", dest="part", help="only requests whose name contains this (all are sent)")
-    options = parser.parse_args()
-    if not options.record and not options.leasehold:
-        parser.error("--leasehold FILE is missing: the program that is asked")
-    recorded = json.loads(RECORDED.read_text())
-    theirs = recorded
-    if not options.recorded:
+def test_both_answer_alike(pytestconfig):
+    theirs = recorded = json.loads(RECORDED.read_text())
+    if not pytestconfig.option.no_peers:
         with real() as (connect, token):
             theirs = ask_all(connect, token)
         theirs |= {name: recorded[name] for name in FAILED_BEFORE_1_36 if theirs[name]["code"] == 500}
-    if options.record:
+    if pytestconfig.option.record:
         write_record(theirs)
-        print(f"{len(theirs)} answers written to {RECORDED.name}")
-        return 0
-    with dev(options.leasehold) as (connect, token):
+        recorded = theirs
+
+    with dev() as (connect, token):
         ours = ask_all(connect, token)
-    chosen = {name for name in ours if options.part is None or options.part in name}
-    wrong = [] if options.part else undocumented(DOCUMENT.read_text())
-    wrong += verdict({n: ours[n] for n in ours if n in chosen}, {n: theirs[n] for n in theirs if n in chosen or n not in ours},
-                     {n for n in KNOWN if n in chosen or not options.part})
-    if not options.recorded and not options.part:
-        wrong += [f"the record is stale (--record): {one}" for one in verdict(theirs, recorded, ())]
-    print("\n".join(wrong) if wrong else f"same answers: {len(chosen)} requests, {len(chosen & KNOWN.keys())} known differences")
-    return 1 if wrong else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+    wrong = undocumented(DOCUMENT.read_text()) + verdict(ours, theirs, set(KNOWN))
+    wrong += [f"the record is stale (--record): {one}" for one in verdict(theirs, recorded, ())]
+    assert not wrong, "\n".join(wrong)

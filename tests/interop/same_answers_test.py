@@ -1,7 +1,5 @@
-#!/usr/bin/env python3
 """The judge of same_answers.py alone: what it must see, it sees; what may differ, may. Needs no server."""
 import json
-import sys
 import unittest
 
 from interop.same_answers_judge import comparable, differences, verdict
@@ -139,7 +137,3 @@ class List(unittest.TestCase):
 
     def test_known_differences_have_requests(self):
         self.assertEqual(KNOWN.keys() - {request["name"] for request in REQUESTS}, set())
-
-
-if __name__ == "__main__":
-    sys.exit(unittest.main())

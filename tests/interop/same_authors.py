@@ -1,12 +1,8 @@
-#!/usr/bin/env python3
-"""What deployment and backup tools do to a Lease, on `leasehold dev` and on a kube-apiserver: both must name the expected author.
-
-    same_authors.py --leasehold build/release/leasehold
-"""
-import argparse
-import sys
+"""What deployment and backup tools do to a Lease, on `leasehold dev` and on a kube-apiserver: both must name the expected author."""
+from collections.abc import Iterator
 from typing import Any
 
+import pytest
 from interop.same_answers import dev, real
 from interop.same_answers_requests import APPLY, JSON, MERGE, L, N
 from interop.same_writes import Server
@@ -70,22 +66,16 @@ def authors_after(server: Server, name: str, story: str) -> list[str] | None:
     return entries and [entry["manager"] for entry in entries if "f:renewTime" in entry["fieldsV1"].get("f:spec", {})]
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--leasehold", required=True, help="the program")
-    failed = 0
-    with dev(parser.parse_args().leasehold) as ours, real() as theirs:
-        servers = Server(*ours), Server(*theirs)
-        for server in servers:
+@pytest.fixture(scope="module")
+def servers() -> Iterator[tuple[Server, Server]]:
+    with dev() as ours, real() as theirs:
+        both = Server(*ours), Server(*theirs)
+        for server in both:
             server.send("POST", N, JSON, {"metadata": {"name": "answers"}})
-        for number, (story, expected) in enumerate(STORIES.items()):
-            found = [authors_after(server, f"lease-{number}", story) for server in servers]
-            if found != [expected, expected]:
-                failed += 1
-                print(f"{story}: expected {expected}, ours {found[0]}, theirs {found[1]}")
-    print(f"{len(STORIES) - failed} passed, {failed} failed")
-    return 1 if failed else 0
+        yield both
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+@pytest.mark.parametrize("story", STORIES)
+def test_the_author(servers: tuple[Server, Server], story: str) -> None:
+    ours, theirs = (authors_after(server, f"lease-{list(STORIES).index(story)}", story) for server in servers)
+    assert ours == theirs == STORIES[story], f"expected {STORIES[story]}, ours {ours}, theirs {theirs}"

@@ -1,16 +1,11 @@
-#!/usr/bin/env python3
 """Writes at random by several managers, to `leasehold dev` and to a kube-apiserver: both must end with the same objects and owners.
-
-    same_writes.py --leasehold build/release/leasehold [--seed N] [--objects N]
 
 Each object is applied, patched and replaced a few times; what both answer is compared after each write, until they differ. Empty maps
 are left out: the real server takes one that two apply for a conflict.
 """
-import argparse
 import contextlib
 import json
 import random
-import sys
 
 from interop.same_answers import dev, real
 from interop.same_answers_judge import of_any
@@ -86,16 +81,11 @@ def play(writer, servers, name):
     return None
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--leasehold", required=True, help="the program")
-    parser.add_argument("--seed", type=int, default=1)
-    parser.add_argument("--objects", type=int, default=500)
-    options = parser.parse_args()
-    writer, failed = Writer(options.seed), 0
-    print(f"seed {options.seed}", flush=True)
+def test_the_same_objects_and_owners(pytestconfig):
+    options = pytestconfig.option
+    writer, failed = Writer(1 if options.random_seed is None else options.random_seed), 0
     with contextlib.ExitStack() as stack:
-        servers = [Server(*stack.enter_context(start)) for start in (dev(options.leasehold), real())]
+        servers = [Server(*stack.enter_context(start)) for start in (dev(), real())]
         for server in servers:
             server.send("POST", N, JSON, {"metadata": {"name": "answers"}})
         for number in range(options.objects):
@@ -106,9 +96,4 @@ def main():
             writes, ours, theirs = difference
             print(*(f"  {method} {path} {type}\n    {json.dumps(body)}" for method, path, type, body in writes), sep="\n")
             print(f"  ours:   {json.dumps(ours, sort_keys=True)}\n  theirs: {json.dumps(theirs, sort_keys=True)}\n", flush=True)
-    print(f"{options.objects} objects, {failed} of them not the same\n{int(not failed)} passed, {int(failed > 0)} failed")
-    return 1 if failed else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+    assert not failed, f"{failed} of {options.objects} objects are not the same"

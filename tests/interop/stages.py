@@ -1,23 +1,24 @@
-#!/usr/bin/env python3
 """The stages of an election against a real kube-apiserver, alone and beside client-go.
-
-    tests/python tests/interop/stages.py --leasehold build/release/leasehold [--stamper FILE] [-k PATTERN] [--seed N --faults N] [--keep]
 
 Every candidate's worker appends the boot time to a file every few milliseconds while it lives. From those files alone is
 computed when two worked at once: it must be never. What a candidate says of itself proves nothing here, and neither does a
-sleep: conditions are polled with generous bounds. The last line is `N passed, N failed`.
-
-Without --leasehold only the server, its permissions, and the measuring itself are tested (client-go against client-go).
+sleep: conditions are polled with generous bounds.
 """
 import random
 import signal
-import sys
 import unittest
 
+import pytest
 from interop import stages_world as world
 from interop.realserver import NAMESPACE, RESTRICTED, ApiError, programs
 from interop.stages_world import LOCK, SECOND, SLACK_NS, ClientGo, Ours, Stage, boot_ns, note, overlaps
 from support.process import wait_for
+
+
+@pytest.fixture(scope="module", autouse=True)
+def client_go(real_server):
+    programs("elector")
+
 
 # ---- the server itself ----------------------------------------------------------------------------------------------
 
@@ -168,6 +169,12 @@ class Alone(Stage):
 class Mixed(Stage):
     """One Lease for three of ours and client-go: both hand over to each other, and none of ours works beside anybody."""
 
+    @pytest.fixture(autouse=True)
+    def read_options(self, pytestconfig):
+        self.seed, self.faults = pytestconfig.option.random_seed, pytestconfig.option.faults
+        if self.seed is None:
+            self.seed = random.randrange(1 << 32)
+
     def setUp(self):
         super().setUp()
         self.freezes = []  # of client-go, as (candidate, begin, end of its lease, end)
@@ -268,12 +275,13 @@ class Mixed(Stage):
 
     def test_many_faults(self):
         """Whoever leads is released, killed or frozen, again and again; the seed is printed, so that a run can be repeated."""
-        chance = random.Random(world.options.seed)
+        print(f"--random-seed={self.seed}")
+        chance = random.Random(self.seed)
         self.lead(Ours, "a", "b", "c")
         self.wait_connected(self.start(ClientGo, "go"))
         done = []
-        for turn in range(world.options.faults):
-            leader = wait_for(self.leader, f"a leader after {done}, seed {world.options.seed}", 3 * self.settings["lease"])
+        for turn in range(self.faults):
+            leader = wait_for(self.leader, f"a leader after {done}, seed {self.seed}", 3 * self.settings["lease"])
             # Ours take over faster, so that client-go leads only where all of ours leave.
             fault = chance.choice(("release", "kill", "freeze", "freeze") + ("leave",) * isinstance(leader, Ours))
             pause_s = chance.uniform(0.2, 1.8 * self.settings["lease"])
@@ -299,18 +307,5 @@ class Mixed(Stage):
                     self.wait_connected(self.start(type(one), f"{one.name.rstrip('0123456789')}{turn}"))
             after = boot_ns()
             at_work = lambda: any(s.last > after for s in self.stints())  # noqa: E731
-            wait_for(at_work, f"work after {done}, seed {world.options.seed}", 3 * self.settings["lease"])
-        world.FIGURES.append(f"seed {world.options.seed}: {', '.join(done)}")
-
-
-def main():
-    parser = world.parser(__doc__)
-    parser.add_argument("--seed", type=int, default=random.randrange(1 << 32), help="of the random faults")
-    parser.add_argument("--faults", type=int, default=8, help="how many random faults")
-    options = parser.parse_args()
-    programs("elector")
-    return world.run([Server, Measuring] + ([Alone, Mixed] if options.leasehold else []), options)
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+            wait_for(at_work, f"work after {done}, seed {self.seed}", 3 * self.settings["lease"])
+        print(", ".join(done))

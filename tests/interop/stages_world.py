@@ -1,25 +1,22 @@
-"""What the tests on the real server share: candidates with workers that stamp, who worked when, a fixture, and the run.
+"""What the tests on the real server share: candidates with workers that stamp, who worked when, and a fixture.
 
 Every candidate's worker appends the boot time to a file every few milliseconds while it lives. From those files alone is
-computed when two worked at once. `server` and `options` are there while run() is under way.
+computed when two worked at once. The fixtures of conftest.py set `server`.
 """
-import argparse
 import bisect
 import collections
 import datetime
-import json
 import os
 import pathlib
-import signal
-import subprocess
-import sys
 import tempfile
 import time
 import unittest
 
-from interop.realserver import NAMESPACE, REPOSITORY, RESTRICTED, RealServer
+from interop.realserver import NAMESPACE, RESTRICTED
+from support import LEASEHOLD, STAMPER
+from support.candidate import Candidate
 from support.overlap import overlapping
-from support.process import die_with_parent, is_alive, signal_all, tree_of, wait_for
+from support.process import die_with_parent, tree_of, wait_for
 
 LOCK = "reports"
 # What candidates stand for and as whom: a group of this name in a lock of this name, of the dialect `lease` or `configmap`.
@@ -34,11 +31,8 @@ WHOLE = {"lease": 5.0, "deadline": 3.0, "retry": 1.0}
 LONG = {"lease": 20.0, "deadline": 17.0, "retry": 1.0}
 RATE_ERROR, KILL_MARGIN_S = 0.01, 0.5
 SLACK_NS = 20_000_000  # between a record's wall clock and the boot clock
-FIGURES = []  # measured on the way, printed at the end
 
 server = None
-options = None
-stamper = None
 
 
 def account(dialect, name, less=None):
@@ -57,7 +51,7 @@ def kill_after_ns(settings):
 
 
 def note(what, ns):
-    FIGURES.append(f"{what}: {ns / 1e6:.1f} ms")
+    print(f"{what}: {ns / 1e6:.1f} ms")
 
 
 # ---- processes ------------------------------------------------------------------------------------------------------
@@ -82,115 +76,44 @@ def connected_to(pids, port):
     return False
 
 
-class Candidate:
-    """One program that stands for the lock, with everything it started."""
+class Program(Candidate):
+    """A candidate in a session of its own, which does not outlive the tests."""
 
     lock = REPORTS
 
-    def __init__(self, name, folder, settings, command):
-        self.name = name
-        self.settings = settings
-        self.stamps_path = folder / f"{name}.stamps"
-        self.log_path = folder / f"{name}.log"
-        self.out_path = folder / f"{name}.out"
-        self.frozen = []
-        self.stamps_read, self.stamps_found = 0, []
-        with open(self.log_path, "ab") as log, open(self.out_path, "ab") as out:
-            self.process = subprocess.Popen(
-                [str(part) for part in command],
-                stdin=subprocess.DEVNULL,
-                stdout=out,
-                stderr=log,
-                preexec_fn=die_with_parent,
-                start_new_session=True,
-            )
-
-    def __repr__(self):
-        return self.name
-
-    def alive(self):
-        return self.process.poll() is None
+    def __init__(self, name, folder, command):
+        super().__init__(name, folder, command, preexec_fn=die_with_parent, start_new_session=True)
 
     def connected(self):
         return connected_to(tree_of(self.process.pid), server.port)
 
-    def freeze(self):
-        """SIGSTOP to the whole tree, from the root, until it stopped growing."""
-        while True:
-            new = [pid for pid in tree_of(self.process.pid) if pid not in self.frozen]
-            if not new:
-                return
-            signal_all(new, signal.SIGSTOP)
-            self.frozen += new
-
-    def thaw(self):
-        signal_all(filter(is_alive, reversed(self.frozen)), signal.SIGCONT)
-        self.frozen = []
-
-    def crash(self):
-        """kill -9 of the whole tree, as the loss of a machine would do it: nobody can act on another's end. All are frozen
-        before, and children go first: a stopped process whose parent ends is continued by the kernel (an orphaned group)."""
-        self.freeze()
-        signal_all(reversed(self.frozen), signal.SIGKILL)
-        self.frozen = []
-        self.process.wait()
-
-    def terminate(self):
-        self.process.terminate()
-
     def wait(self, timeout_s=10):
-        try:
-            return self.process.wait(timeout_s)
-        except subprocess.TimeoutExpired:
-            raise TimeoutError(f"{self.name} has not ended {timeout_s} s after TERM") from None
-
-    def text(self):
-        """All that it said."""
-        return self.out_path.read_text(errors="replace") + self.log_path.read_text(errors="replace")
-
-    def says(self, words, timeout_s=60):
-        wait_for(lambda: words in self.text(), lambda: f"{self} says {words!r}", timeout_s)
+        return super().wait(timeout_s)
 
     def stints(self):
         """What it worked: nothing, where there is no worker."""
         return []
 
-    def stamps(self):
-        """All stamps until now, as (boot_ns, writer); read on from where the last call ended."""
-        if self.stamps_path.exists():
-            with open(self.stamps_path, "rb") as file:
-                file.seek(self.stamps_read)
-                text = file.read()
-            text = text[: text.rfind(b"\n") + 1]
-            self.stamps_read += len(text)
-            self.stamps_found += [(int(fields[0]), fields[1].decode()) for fields in map(bytes.split, text.splitlines())]
-        return self.stamps_found
-
     def tell(self):
-        """The ends of its log and output, for a failure's report."""
-        parts = [f"--- {self.name}: exit {self.process.poll()}, stints {[(s.owner, s.first, s.last) for s in self.stints()]}"]
-        for path in (self.log_path, self.out_path):
-            parts += [f"    {line}" for line in path.read_text(errors="replace").splitlines()[-25:]]
-        return "\n".join(parts)
+        return f"{super().tell()}\n    stints {[(s.owner, s.first, s.last) for s in self.stints()]}"
 
 
 def standing(command, name, settings, lock):
     """The words with which ours stand for a lock."""
-    words = [options.leasehold, command, lock.name, "--kubeconfig", server.kubeconfig(lock.user), "-n", NAMESPACE]
+    words = [LEASEHOLD, command, lock.name, "--kubeconfig", server.kubeconfig(lock.user), "-n", NAMESPACE]
     words += ["--lock", lock.dialect, "--lock-name", lock.name, "--identity", name]
     for option, key in (("--lease-duration", "lease"), ("--renew-deadline", "deadline"), ("--retry-period", "retry")):
         words += [option, f"{settings[key] * 1000:.0f}ms"]
     return words
 
 
-class Ours(Candidate):
+class Ours(Program):
     kind = "ours"
 
     def __init__(self, name, folder, settings, lock=REPORTS, *more):
         self.lock = lock
-        self.events_path = folder / f"{name}.events"
-        command = standing("run", name, settings, lock) + ["--events", self.events_path, *more, "--", stamper, folder / f"{name}.stamps"]
-        super().__init__(name, folder, settings, command)
+        command = standing("run", name, settings, lock) + ["--events", folder / f"{name}.events", *more, "--", STAMPER, folder / f"{name}.stamps"]
+        super().__init__(name, folder, command)
 
     def stints(self):
         """One for each process of the worker: whatever it did in between, it could work from its first stamp to its last."""
@@ -199,12 +122,8 @@ class Ours(Candidate):
             times.setdefault(pid, []).append(at)
         return [Stint(self, f"{self.name}#{pid}", t) for pid, t in times.items()]
 
-    def tell(self):
-        events = self.events_path.read_text(errors="replace").splitlines()[-25:] if self.events_path.exists() else []
-        return "\n".join([super().tell()] + [f"    {line}" for line in events])
 
-
-class ClientGo(Candidate):
+class ClientGo(Program):
     kind = "client-go"
 
     def __init__(self, name, folder, settings):
@@ -212,7 +131,8 @@ class ClientGo(Candidate):
         for option, key in (("-lease-duration", "lease"), ("-renew-deadline", "deadline"), ("-retry-period", "retry")):
             command += [option, f"{settings[key] * 1000:.0f}ms"]
         command += ["-release-on-cancel", "-stamps", folder / f"{name}.stamps"]
-        super().__init__(name, folder, settings, command)
+        super().__init__(name, folder, command)
+        self.events_path = self.out_path
 
     def stints(self):
         """One for each time it said it started, in its only process."""
@@ -221,9 +141,6 @@ class ClientGo(Candidate):
         for at, _ in self.stamps():
             times.setdefault(bisect.bisect_right(starts, at), []).append(at)
         return [Stint(self, f"{self.name}#{term}", t) for term, t in times.items()]
-
-    def events(self):
-        return [json.loads(line) for line in self.out_path.read_text().splitlines() if line.endswith("}")]
 
 
 class Stint:
@@ -348,90 +265,3 @@ class Stage(unittest.TestCase):
         rest = self.start(kind, *names[1:])
         self.wait_connected(rest)
         return first + rest, stint
-
-    def tell(self):
-        return "\n".join(candidate.tell() for candidate in self.candidates)
-
-
-# ---- the run --------------------------------------------------------------------------------------------------------
-
-
-class Result(unittest.TextTestResult):
-    def __init__(self, *arguments, **keywords):
-        super().__init__(*arguments, **keywords)
-        self.passed = 0
-        self.began = 0.0
-        self.explained = None
-
-    def getDescription(self, test):
-        return test.id().split(".", 1)[-1]
-
-    def startTest(self, test):
-        self.began = time.monotonic()
-        super().startTest(test)
-
-    def addSuccess(self, test):
-        self.passed += 1
-        self.stream.write(f"[{time.monotonic() - self.began:.1f} s] ")
-        super().addSuccess(test)
-
-    def addFailure(self, test, error):
-        super().addFailure(test, error)
-        self.explain(test)
-
-    def addError(self, test, error):
-        super().addError(test, error)
-        self.explain(test)
-
-    def explain(self, test):
-        if isinstance(test, Stage) and test is not self.explained:
-            self.explained = test
-            self.stream.writeln(test.tell())
-
-
-def compile_stamper(folder):
-    source = REPOSITORY / "tests" / "e2e" / "stamper.c"
-    target = folder / "stamper"
-    subprocess.run([os.environ.get("CC", "cc"), "-std=gnu11", "-O2", "-o", target, source], check=True)
-    return target
-
-
-def parser(doc):
-    """Of the options that all have; more can be added."""
-    made = argparse.ArgumentParser(description=doc.split("\n\n")[0])
-    made.add_argument("--leasehold", metavar="FILE", type=lambda text: pathlib.Path(text).resolve(strict=True), help="the program to test")
-    made.add_argument("--stamper", metavar="FILE", type=lambda text: pathlib.Path(text).resolve(strict=True),
-                      help="the worker; compiled from tests/e2e/stamper.c when not given")
-    made.add_argument("-k", metavar="PATTERN", default="", help="only tests whose Class.name contains it")
-    made.add_argument("--keep", action="store_true", help="keep the folder with logs and stamps")
-    return made
-
-
-def main(doc, *classes, **its_server):
-    """Of a file that needs nothing but these options."""
-    its_parser = parser(doc)
-    its_options = its_parser.parse_args()
-    if not its_options.leasehold:
-        its_parser.error("--leasehold is missing")
-    return run(classes, its_options, **its_server)
-
-
-def run(classes, its_options, **its_server):
-    """Their tests on one server; prints what they noted. Gives the exit code."""
-    global server, options, stamper
-    options = its_options
-    suite = unittest.TestSuite()
-    for tests in map(unittest.defaultTestLoader.loadTestsFromTestCase, classes):
-        suite.addTests(test for test in tests if options.k in test.id())
-    if not suite.countTestCases():
-        sys.exit(f"no test is called like {options.k}" + ("" if options.leasehold else " (most need --leasehold)"))
-    began = time.monotonic()
-    with RealServer(keep=options.keep, **its_server) as server:
-        stamper = options.stamper or compile_stamper(server.folder)
-        result = unittest.TextTestRunner(stream=sys.stdout, verbosity=2, resultclass=Result).run(suite)
-    for figure in FIGURES:
-        print(figure)
-    failed = suite.countTestCases() - result.passed
-    print(f"{time.monotonic() - began:.0f} s")
-    print(f"{result.passed} passed, {failed} failed")
-    return 1 if failed else 0

@@ -1,19 +1,18 @@
-#!/usr/bin/env python3
 """Others write into the lock of a working leader on the real server: an operator with kubectl, a busy program, an elector of another kind.
-
-    tests/python tests/interop/strange_hands.py --leasehold build/release/leasehold [--stamper FILE] [-k PATTERN] [--keep]
 
 Whatever they do, two never work at once, somebody leads afterwards, and what belongs to others stays.
 """
 import json
-import sys
 import threading
 
+import pytest
 from interop import stages_world as world
 from interop.packages import python_with
 from interop.realserver import HERE, NAMESPACE, ApiError
-from interop.stages_world import SECOND, WHOLE, Candidate, Ours, Stage, boot_ns
+from interop.stages_world import SECOND, WHOLE, Ours, Program, Stage, boot_ns
 from support.process import wait_for
+
+pytestmark = pytest.mark.usefixtures("audited_server")
 
 DIALECTS = ("lease", "configmap")
 FOREIGN = {"example.org/foreign": "kept"}
@@ -182,7 +181,7 @@ class Others(Stage):
         for writer in writers:
             self.assertGreater(writer.count, 0, writer.method)
             self.assertLessEqual(writer.last.items(), data.items(), "what it wrote last")
-        world.FIGURES.append(f"a busy writer: {writers[0].count} PUT, {writers[1].count} PATCH, {conflicts} conflicts of ours")
+        print(f"a busy writer: {writers[0].count} PUT, {writers[1].count} PATCH, {conflicts} conflicts of ours")
 
     def test_applied(self):
         """kubectl moves the fields of a client-side apply to the server-side one. What it takes for its own, the next apply removes."""
@@ -217,7 +216,7 @@ class Others(Stage):
         lock = world.account("configmap", "python")
         python = python_with(HERE / "python-client" / "requirements.txt")
         command = [python, HERE / "python-client" / "elect.py", world.server.kubeconfig(), "configmap", lock.name, "theirs"]
-        theirs = Candidate("theirs", self.folder, self.settings, command)
+        theirs = Program("theirs", self.folder, command)
         self.candidates.append(theirs)
         theirs.says("leads")
         (ours,) = self.start(Ours, "ours", more=[lock])
@@ -227,7 +226,3 @@ class Others(Stage):
         found = read(lock)
         self.assertEqual((ours.stints(), found.get("data")), ([], None))
         self.assertNotIn("leasehold", {field["manager"] for field in found["metadata"]["managedFields"]})
-
-
-if __name__ == "__main__":
-    sys.exit(world.main(__doc__, Operator, Others, audit=True))
