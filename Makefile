@@ -9,7 +9,7 @@ PREFIX ?= /usr/local
 NINJA_QUIET = $(shell ninja --help 2>&1 | grep -m 1 -o -e --quiet)
 QUIET  = $(shell [ -t 2 ] || echo $(NINJA_QUIET))
 
-.PHONY: all build reference build-tests build-all build-sim peers demo test test-all lint check check-deep bench profile interop mixed-fleets node-test node-faults node-handover vm-test install fuzz sim sim-gaps torture soak model static static-test package release release-native package-test check-sources update-sources systems-test compat clean format deps deps-test deps-check deps-compat deps-interop deps-static deps-package deps-release deps-package-test wheel deps-wheel wheel-test
+.PHONY: all build reference build-tests build-all build-sim peers demo test test-all lint check check-deep bench profile interop mixed-fleets node-test node-faults node-tools node-handover vm-test install fuzz sim sim-gaps torture soak model static static-test package release release-native package-test check-sources update-sources systems-test compat clean format deps deps-test deps-check deps-compat deps-interop deps-static deps-package deps-release deps-package-test wheel deps-wheel wheel-test
 all: build
 
 deps:
@@ -90,7 +90,7 @@ compat: deps-compat build
 # Ours beside each elector of today on a real server, in minutes: make mixed-fleets, with ONLY=fabric8 for one of them.
 mixed-fleets: deps-interop build
 	@tests/interop/build-server.sh
-	@tests/python tests/interop/mixed_fleets.py --leasehold $(BUILD)/leasehold --stamper $(BUILD)/stamper $(if $(ONLY),-k $(ONLY))
+	@TEST_BUILD=$(BUILD) tests/pytest -s tests/interop/mixed_fleets.py --all-rounds $(if $(ONLY),-k $(ONLY))
 
 BENCHED := leasehold-cli stamper library_stamper bench_members bench_many_groups bench_load
 SHORT_BENCHES := events faults
@@ -145,10 +145,13 @@ interop: peers static build-all
 # The manifests of deploy/ on a real Kubernetes node, in namespaces of its own: as root, with ONLY=sidecar,slots for a part. ONLY=outlive
 # OUTAGE=30m: the API server is away for so long. node-faults measures how
 # long nobody works when something happens to the leader, with ONLY=deleted,kubelet for a part.
-node-test node-faults: deps-test static build
+node-test: node-tools
+	@TEST_BUILD=$(BUILD) tests/python tests/node/run.py tests/pytest -s tests/node/life.py $(if $(ONLY),--only=$(ONLY)) $(if $(OUTAGE),--outage=$(OUTAGE))
+node-faults: node-tools
+	@tests/python tests/node/run.py tests/node/faults.py $(BUILD) build/static/leasehold $(if $(ONLY),--only $(ONLY))
+node-tools: deps-test static build
 	@tests/interop/build-server.sh etcd kube-apiserver kubectl >/dev/null
 	@tests/interop/build-prometheus.sh >/dev/null
-	@tests/python tests/node/run.py tests/node/$(if $(filter node-test,$@),life,faults).py $(BUILD) build/static/leasehold $(if $(ONLY),--only $(ONLY)) $(if $(OUTAGE),--outage $(OUTAGE))
 
 # The time without a worker in rollouts on such a node, beside client-go.
 node-handover: deps-test static build

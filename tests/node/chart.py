@@ -14,10 +14,9 @@ import time
 from collections.abc import Callable, Iterator
 
 from application import NAME, Release, inject_arguments
-from interop.realserver import REPOSITORY
 from node import Node
 from place import PATIENCE_S, SOON_S, Place, ensure, now
-from story import Played
+from story import Story as Playable
 from support.overlap import most_at_once
 from support.process import wait_for
 
@@ -220,10 +219,8 @@ def play(story: Story, side: str, place: Place) -> Iterator[None]:
         release.ensure_never_two()
 
 
-def stories(node: Node) -> list[Played]:
-    """The policy holds for all stories of the node, and must disturb none."""
-    node.kubectl("apply", "-f", REPOSITORY / "deploy/stay-wrapped-policy.yaml")
-    return [Played(node, f"chart_{story.__name__}_{side}", functools.partial(play, story, side)) for story, sides in STORIES.items() for side in sides]
+def stories() -> dict[str, Playable]:
+    return {f"chart_{story.__name__}_{side}": functools.partial(play, story, side) for story, sides in STORIES.items() for side in sides}
 
 
 def hang_server(node: Node) -> None:

@@ -1,17 +1,13 @@
-#!/usr/bin/env python3
 """Pods on a real node: the manifests in deploy/, applied as deploy/README.md says, and `leasehold inject` (`make node-test`).
 
-    tests/python tests/node/run.py tests/node/life.py BUILD LEASEHOLD [--only deployment,slots]
+    tests/python tests/node/run.py tests/pytest -s tests/node/life.py [--only=deployment,slots]
 
-Each test has a namespace of its own. Several run at a time, since they wait more than they work. BUILD has the library, for the example service.
+Each test has a namespace of its own. Several run at a time, since they wait more than they work. conftest.py plays the selected ones.
 """
 from __future__ import annotations
 
-import argparse
 import concurrent.futures
 import json
-import pathlib
-import sys
 import time
 from typing import Callable
 
@@ -20,10 +16,11 @@ import outlive
 from applied import applied_deployment, applied_stateful_set
 from hardened import hardened_with_kill, hardened_without_kill
 from interop.kubeconfig_hosts import other_hosts
+from interop.realserver import REPOSITORY
 from node import Node
 from place import PATIENCE_S, SOON_S, Change, Object, Place, container_of, ensure, now, pod_of, start
 from prometheus_server import Prometheus
-from story import Played
+from story import Played, Story
 from support.process import wait_for
 
 AT_ONCE = 10
@@ -260,11 +257,11 @@ TESTS: tuple[Test, ...] = (zone, service, sidecar, owned_lease, rollout, crash_r
 # ---- the run --------------------------------------------------------------------------------------------------------
 
 
-def all_stories(node: Node) -> list[Played]:
+def all_stories() -> dict[str, Story]:
     """The longest begin first. Those of outlive come last, since their Pods stay until the end."""
-    def played(tests: tuple[Test, ...]) -> list[Played]:
-        return [Played(node, test.__name__, test) for test in tests]
-    return [*played(LONG_TESTS), *chart.stories(node), *played(TESTS), *outlive.stories(node)]
+    def by_name(tests: tuple[Test, ...]) -> dict[str, Story]:
+        return {test.__name__: test for test in tests}
+    return {**by_name(LONG_TESTS), **chart.stories(), **by_name(TESTS), **outlive.stories()}
 
 
 def named(stories: list[Played], *beginnings: str) -> list[Played]:
@@ -272,9 +269,11 @@ def named(stories: list[Played], *beginnings: str) -> list[Played]:
 
 
 def play(node: Node, stories: list[Played], outage_s: float) -> None:
+    began = time.monotonic()
+    node.kubectl("apply", "-f", REPOSITORY / "deploy/stay-wrapped-policy.yaml")  # it holds for all stories, and must disturb none
     with concurrent.futures.ThreadPoolExecutor(AT_ONCE) as pool:
         list(pool.map(Played.go_on, stories))
-    print(f"all stories have ended, or wait for a fault of the API server ({time.monotonic() - BEGAN:.0f} s)", flush=True)
+    print(f"all stories have ended, or wait for a fault of the API server ({time.monotonic() - began:.0f} s)", flush=True)
 
     if paused := named(stories, "chart_hang"):
         chart.hang_server(node)
@@ -286,26 +285,5 @@ def play(node: Node, stories: list[Played], outage_s: float) -> None:
         outlive.outage(node, paused, outage_s)
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n")[0])
-    parser.add_argument("build", type=pathlib.Path)
-    parser.add_argument("leasehold", type=pathlib.Path, help="a static one")
-    parser.add_argument("--only", default="", help="how the names of the stories begin, as sidecar,chart_life,outlive")
-    parser.add_argument("--outage", default="90s", help="for outlive, as 30m (%(default)s)")
-    options = parser.parse_args()
-    beginnings = options.only.split(",")
-    with Node(options.build, options.leasehold) as node:
-        print(f"the node is ready ({time.monotonic() - BEGAN:.0f} s)", flush=True)
-        stories = all_stories(node)
-        if unknown := [word for word in beginnings if not named(stories, word)]:
-            parser.error(f"there is no story {unknown[0]}; choose from: {', '.join(story.name for story in stories)}")
-        stories = named(stories, *beginnings)
-        play(node, stories, float(options.outage[:-1]) * {"s": 1, "m": 60}[options.outage[-1]])
-    passed = [story.passed for story in stories]
-    print(f"{time.monotonic() - BEGAN:.0f} s\n{passed.count(True)} passed, {passed.count(False)} failed")
-    return int(not all(passed))
-
-
-BEGAN = time.monotonic()
-if __name__ == "__main__":
-    sys.exit(main())
+def test_story(played: dict[str, Played], name: str) -> None:
+    assert not played[name].failure, played[name].failure

@@ -22,6 +22,7 @@ from interop.realserver import REPOSITORY
 from node import API, Node, command
 from place import PATIENCE_S, PAUSE_S, Object, Place, container_of, ensure, now, start
 from story import Played
+from story import Story as Playable
 from support.process import is_alive, wait_for
 
 # Shorter than by default: the outage lasts for 15 leases.
@@ -295,9 +296,9 @@ def play(story: Story, place: Place) -> Iterator[None]:
     yield from story(place)
 
 
-def stories(node: Node) -> list[Played]:
-    return [*(Played(node, f"outlive_{story.__name__}", story) for story in ROLLOUTS),
-            *(Played(node, f"outlive_{story.__name__}", functools.partial(play, story)) for story in STORIES)]
+def stories() -> dict[str, Playable]:
+    return {**{f"outlive_{story.__name__}": story for story in ROLLOUTS},
+            **{f"outlive_{story.__name__}": functools.partial(play, story) for story in STORIES}}
 
 
 def restart(node: Node, story: Played) -> None:

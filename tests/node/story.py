@@ -15,7 +15,7 @@ Story = Callable[[Place], Iterator[None] | None]
 
 class Played:
     def __init__(self, node: Node, name: str, story: Story) -> None:
-        self.name, self.passed = name, False
+        self.name, self.failure = name, "the story has not ended"
         self.parts = self.play(node, story)
 
     def go_on(self) -> None:
@@ -28,7 +28,8 @@ class Played:
             yield from story(place) or ()
             ensure(not place.overlap(), f"two Pods worked at once: {place.overlap()}")
             print(f"ok   {self.name} ({now() - place.since:.0f} s)", flush=True)
-            self.passed = True
+            self.failure = ""
         except Exception:  # noqa: BLE001 - the other stories go on
-            print(f"FAIL {self.name}\n{traceback.format_exc()}\n{place.describe()}", flush=True)
+            self.failure = f"{traceback.format_exc()}\n{place.describe()}"
+            print(f"FAIL {self.name}", flush=True)
         place.clear()
