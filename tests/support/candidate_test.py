@@ -9,8 +9,7 @@ from support.candidate import Candidate
 from support.process import Timeout, is_alive, stat_of, tree_of, wait_for
 
 
-@pytest.fixture
-def candidate(tmp_path: pathlib.Path) -> Iterator[Candidate]:
+def shell(tmp_path: pathlib.Path) -> Iterator[Candidate]:
     """A shell with one child, which ends with it on TERM."""
     started = Candidate("a", tmp_path, ["sh", "-c", "sleep 1000 & trap 'kill -9 $!; wait; exit 7' TERM; echo out; echo ready >&2; wait"])
     try:
@@ -18,6 +17,9 @@ def candidate(tmp_path: pathlib.Path) -> Iterator[Candidate]:
         yield started
     finally:
         started.close()
+
+
+SHELL = pytest.fixture(shell, name="candidate")  # as a decorator it would lack types in scripts/check.sh
 
 
 def stopped(candidate: Candidate) -> list[bool]:
