@@ -18,6 +18,8 @@
 enum { S = 1000, COPIES = 3, FAULTS_MS = 70 * S, FAULT_MAX_MS = 22 * S, RESTART_MS = 2 * S, TICK_MS = 40 * S };
 /* A drain, a dead leader's lease, and two failed checks or trials on the way. */
 enum { RECOVERY_MS = 60 * S, CALM_MS = 12 * S, EXIT_MS = 20 * S };
+/* With --revision, a standby can still hold back for a lease and a retry period from the time before the proof. */
+enum { TAKEOVER_MS = 35 * S };
 
 #define JOB "--once-every 40s"
 #define CHECK "--check c"
@@ -174,10 +176,11 @@ struct life {
 
 static struct life life;
 
+/* As after an operator's request, which only a leader follows. The call would also end the hold-off after a failed --check. */
 static void resign(const struct copy *c)
 {
-    if (c->elector.service)
-        leasehold_group_resign(c->elector.elections[copy_group(c)], 0);
+    if (c->elector.service && c->elector.leading && c->health.state != HEALTH_UNFIT)
+        leasehold_group_resign(c->elector.leading, 0);
 }
 
 static void set_fault(struct stage *s, struct copy *c, enum fault fault, bool is_on)
@@ -349,7 +352,7 @@ static void use_up_standbys(void)
             c++;
         copy_terminate(c);
 
-        for (int64_t limit_ms = s->now_ms + EXIT_MS; c->runs || healthy_workers() < life.groups; stage_run(s, STAGE_STEP_MS)) {
+        for (int64_t limit_ms = s->now_ms + TAKEOVER_MS; c->runs || healthy_workers() < life.groups; stage_run(s, STAGE_STEP_MS)) {
             bool standby_takes_over_in_time = s->now_ms <= limit_ms;
             STAGE_EXPECT(s, standby_takes_over_in_time);
         }
