@@ -314,9 +314,9 @@ static int host_new(const leasehold_options *o, struct io_host **ret, char messa
 
 static enum local_lock_work place_of_work(const leasehold_options *o)
 {
-    if (o && o->command.work_is_elsewhere)
+    if (o && o->traits.work_is_elsewhere)
         return LOCAL_LOCK_WORK_ELSEWHERE;
-    return (o && o->command.started_by_init) || getpid() == 1 ? LOCAL_LOCK_WORK_ENDS_WITH_INIT : LOCAL_LOCK_WORK_BELOW;
+    return (o && o->traits.started_by_init) || getpid() == 1 ? LOCAL_LOCK_WORK_ENDS_WITH_INIT : LOCAL_LOCK_WORK_BELOW;
 }
 
 /* Acquires the lock of the option local-lock. Its descriptor is never closed, because work may continue after the service was freed. So the

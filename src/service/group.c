@@ -127,7 +127,7 @@ static void report_pause(leasehold_group *g, const struct election_update *u)
 
 static void log_leader(leasehold_group *g)
 {
-    if (g->service->options->command.kills_work) /* `leasehold run` logs this together with what its worker does */
+    if (g->service->options->traits.kills_work) /* `leasehold run` logs this together with what its worker does */
         return;
     const char *leader = election_leader(&g->election);
     if (leader[0] && strcmp(leader, g->identity) == 0)

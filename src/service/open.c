@@ -40,7 +40,7 @@ static int make_plan(leasehold_service *s, const leasehold_options *o, const cha
         ret->settings.outlive_ns = 0;
     ret->settings.author = managers_author(options_value(o, SETTING_USER_AGENT));
     ret->confirm_stop = options_number(o, SETTING_CONFIRM_STOP) != 0;
-    ret->reminds = ret->confirm_stop && !o->command.always_reports;
+    ret->reminds = ret->confirm_stop && !o->traits.always_reports;
     ret->extended_events = options_number(o, SETTING_EXTENDED_EVENTS) != 0;
     ret->leader_address = options_number(o, SETTING_LEADER_ADDRESS) != 0;
     ret->statistics = options_number(o, SETTING_STATISTICS) != 0;

@@ -51,9 +51,9 @@ void service_log_warnings(leasehold_service *s, const leasehold_options *o)
 void service_warn(leasehold_service *s, leasehold_group *group, const char *group_name, const struct transport_answer *answer,
                   const char *text)
 {
-    if (answer && s->options->command.log_request)
-        s->options->command.log_request(s->options->log_user, group_name, answer, text);
-    else if (!s->options->command.shows_warning_events)
+    if (answer && s->options->traits.log_request)
+        s->options->traits.log_request(s->options->log_user, group_name, answer, text);
+    else if (!s->options->traits.shows_warning_events)
         service_log(s, LEASEHOLD_LOG_WARNING, "%s: %s", group_name, text);
     events_warn(&s->events, group, service_now(s), answer && answer->timed_out, text);
     service_notify_host(s);

@@ -118,9 +118,9 @@ int64_t options_foreign_lease(const leasehold_options *o)
  * enough time, election_settings_check() explains it. */
 static void reserve_cleanup(const leasehold_options *o, struct election_settings *s)
 {
-    if (o->command.cleanup_ns == 0)
+    if (o->traits.cleanup_ns == 0)
         return;
-    s->kill_margin_ns += o->command.cleanup_ns;
+    s->kill_margin_ns += o->traits.cleanup_ns;
     int64_t kill_ns = election_settings_kill_ns(s);
     if (!o->values[SETTING_RENEW_DEADLINE].text && kill_ns > s->stop_timeout_ns)
         s->renew_deadline_ns = time_min(s->renew_deadline_ns, kill_ns - s->stop_timeout_ns);
@@ -176,12 +176,12 @@ int options_election(const leasehold_options *o, struct election_settings *ret, 
     struct durations defaults = defaults_of(o);
     s = durations_complete(&s, &defaults);
     reserve_cleanup(o, &s);
-    s.work_is_killed = o->command.kills_work;
-    s.work_is_elsewhere = o->command.work_is_elsewhere;
-    s.long_lease_max_ns = o->command.long_lease_max_ns;
-    if (o->command.kills_work && !o->values[SETTING_STOP_TIMEOUT].text)
+    s.work_is_killed = o->traits.kills_work;
+    s.work_is_elsewhere = o->traits.work_is_elsewhere;
+    s.long_lease_max_ns = o->traits.long_lease_max_ns;
+    if (o->traits.kills_work && !o->values[SETTING_STOP_TIMEOUT].text)
         s.learned_stop_max_ns = s.stop_timeout_ns;
-    if (o->command.kills_work && !o->values[SETTING_RENEW_INTERVAL].text)
+    if (o->traits.kills_work && !o->values[SETTING_RENEW_INTERVAL].text)
         s.renew_interval_ns = time_min(s.renew_interval_ns, s.retry_period_ns);
     struct election_settings_problem problem;
     if (election_settings_check(&s, &problem) < 0) {

@@ -240,7 +240,7 @@ leasehold_options *leasehold_options_copy(const leasehold_options *o)
         copy->locks = o->locks;
         leasehold_options_set_log(copy, o->log, o->log_user);
         copy->host = o->host;
-        copy->command = o->command;
+        copy->traits = o->traits;
     }
     return copy;
 }

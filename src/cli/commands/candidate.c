@@ -276,10 +276,10 @@ static int candidate(struct arguments *a, const char *default_http)
     cli_log_set_style(a->json ? CLI_LOG_JSON : CLI_LOG_DATED);
     events_log(a);
     if (!has_reader(1) && !isatty(1)) /* the events go to /dev/null */
-        a->options->command.shows_warning_events = false;
+        a->options->traits.shows_warning_events = false;
     leasehold_options_set(a->options, "extended-events", "yes");
     leasehold_options_set(a->options, "confirm-stop", "yes"); /* overrides --config: the lease must outlast the grants */
-    a->options->command.always_reports = a->options->command.work_is_elsewhere = true;
+    a->options->traits.always_reports = a->options->traits.work_is_elsewhere = true;
     if (address)
         http_prepare(a->options);
     if (path)

@@ -258,7 +258,7 @@ static void log_line(void *user, int level, const char *line)
 void events_log(struct arguments *a)
 {
     leasehold_options_set_log(a->options, log_line, &a->verbose);
-    a->options->command.shows_warning_events = !a->verbose;
+    a->options->traits.shows_warning_events = !a->verbose;
 }
 
 void events_set_format(int argc, char **argv)

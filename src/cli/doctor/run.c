@@ -134,7 +134,7 @@ static bool take_run_config(struct arguments *a, const char *group, struct docto
     bool has_groups = config.group_count > 0;
     take_groups(a, config.groups, config.group_count, group, ret);
     if (config.options)
-        a->options->command = config.options->command;
+        a->options->traits = config.options->traits;
     run_config_free(&config);
     return has_groups;
 }

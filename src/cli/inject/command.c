@@ -156,7 +156,7 @@ static void derive_needs(const struct run_config *c, const struct arguments *a, 
     needs->locks_are_configmaps = options_dialect(c->options)->shared;
     needs->reads_pods = (c->has_slots || c->one_of) && options_value(c->options, SETTING_SELECTOR)[0];
     needs->writes_events = options_number(c->options, SETTING_KUBERNETES_EVENTS) != 0;
-    needs->stop_s = c->supervisor.drain_timeout_ns / NS_PER_S + c->options->command.cleanup_ns / NS_PER_S;
+    needs->stop_s = c->supervisor.drain_timeout_ns / NS_PER_S + c->options->traits.cleanup_ns / NS_PER_S;
 
     for (size_t i = 0; i < SETTINGS; i++)
         if (a->given->values[i].text && matters_to_release(release, i))

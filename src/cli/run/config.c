@@ -90,7 +90,7 @@ static bool reserve_cleanup(struct run_config *c, const struct arguments *a, cha
         return flags_error(message, "--cleanup-timeout '%s' must be at least 100 ms", a->values[FLAG_CLEANUP_TIMEOUT]);
 
     if (c->cleanup)
-        c->supervisor.cleanup_timeout_ns = c->options->command.cleanup_ns = limit_ns;
+        c->supervisor.cleanup_timeout_ns = c->options->traits.cleanup_ns = limit_ns;
     return true;
 }
 
@@ -143,7 +143,7 @@ static bool read_outage(struct run_config *c, const struct arguments *a, char me
 {
     struct supervisor_options *s = &c->supervisor;
     const char *outage = a->values[FLAG_ON_OUTAGE] ? a->values[FLAG_ON_OUTAGE] : "stop";
-    s->pause = c->options->command.pauses_work = strcmp(outage, "pause") == 0;
+    s->pause = c->options->traits.pauses_work = strcmp(outage, "pause") == 0;
 
     if (!s->pause && strcmp(outage, "stop") != 0)
         return flags_error(message, "--on-outage '%s' must be stop or pause", outage);
@@ -187,7 +187,7 @@ static bool read_once_every(struct run_config *c, const struct arguments *a, cha
     c->once_every.interval_us = interval_ns / NS_PER_US;
     c->once_every.reruns = a->values[FLAG_RERUN] != NULL;
     c->once_every.forces = a->values[FLAG_FORCE] != NULL;
-    c->election.long_lease_max_ns = c->options->command.long_lease_max_ns = once_every_long_lease_max_ns(&c->once_every);
+    c->election.long_lease_max_ns = c->options->traits.long_lease_max_ns = once_every_long_lease_max_ns(&c->once_every);
     c->supervisor.once = true;
     c->supervisor.record_timeout_ns = once_every_record_limit_ns(&c->once_every, c->election.lease_duration_ns);
     c->supervisor.cleans_as_leader = c->cleanup != NULL;
@@ -259,7 +259,7 @@ int run_config_read(const struct arguments *a, struct run_config *ret, char mess
         flags_error(message, "out of memory");
         return LEASEHOLD_ERR_MEMORY;
     }
-    ret->options->command.kills_work = true;
+    ret->options->traits.kills_work = true;
     take_unchecked(ret, a);
 
     if (!read_groups(ret, a, message) || !check_names(ret, message) || !reserve_cleanup(ret, a, message))

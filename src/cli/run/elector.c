@@ -544,7 +544,7 @@ static void prepare_options(leasehold_options *o)
     leasehold_options_set(o, "extended-events", "yes");
     /* This overrides the environment. Only the keeper knows when the work has stopped, so the release must wait for its report. */
     leasehold_options_set(o, "confirm-stop", "yes");
-    o->command.always_reports = true;
+    o->traits.always_reports = true;
 }
 
 bool elector_open(struct elector *x, const struct run_config *config, const struct job *job, int64_t now_ns, char message[MESSAGE_MAX])

@@ -146,7 +146,7 @@ static bool open_all(struct run_loop *l, const struct run *run)
     if (run->local_fd >= 0)
         snprintf(local_lock, sizeof local_lock, "fd:%d", run->local_fd);
     leasehold_options_set(c->options, "local-lock", local_lock);
-    c->options->command.started_by_init = run->pid == 1;
+    c->options->traits.started_by_init = run->pid == 1;
 
     if (!elector_open(&l->elector, c, &run->job, now_ns(), message) || !elector_open_elections(&l->elector, message)) {
         cli_log("run", "%s", message);

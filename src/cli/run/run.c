@@ -216,7 +216,7 @@ static void prepare_options(struct run *r)
 
     leasehold_options_set(o, "statistics", "yes");
     leasehold_options_set_log(o, run_log_line, &r->log);
-    o->command.log_request = run_log_request;
+    o->traits.log_request = run_log_request;
 }
 
 static int run(struct run *r)

@@ -272,7 +272,7 @@ static int find_former_settings(leasehold_group *g, const leasehold_options *o)
         all->former_settings.author = election_settings(&g->election)->author;
         all->former_settings.outlive_ns = election_settings(&g->election)->outlive_ns;
     }
-    if (o->command.pauses_work && all->former_settings.shared_object)
+    if (o->traits.pauses_work && all->former_settings.shared_object)
         snprintf(all->former_error, sizeof all->former_error, "--on-outage=pause needs a Lease, so move the group first");
     leasehold_options_unref(former);
     return error;

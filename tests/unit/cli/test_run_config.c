@@ -50,7 +50,7 @@ static void one_group_has_the_defaults(void **state)
     assert_int_equal(c.supervisor.stop_signal, SIGTERM);
     assert_int_equal(c.supervisor.stop_timeout_ns, c.election.stop_timeout_ns);
     assert_int_equal(c.half_deadline_ns, c.election.renew_deadline_ns / 2);
-    assert_int_equal(c.options->command.cleanup_ns, 0);
+    assert_int_equal(c.options->traits.cleanup_ns, 0);
     assert_true(c.election.work_is_killed);
     assert_null(c.base_group);
     assert_null(c.local_lock);
@@ -90,7 +90,7 @@ static void pausing_shortens_only_the_stop_timeout_of_the_election(void **state)
     assert_int_equal(c.supervisor.stop_timeout_ns, 3 * NS_PER_S);
     assert_int_equal(c.election.stop_timeout_ns, SUPERVISOR_FREEZE_LEAD_NS);
     assert_int_equal(options_number(c.options, SETTING_STOP_TIMEOUT), SUPERVISOR_FREEZE_LEAD_NS);
-    assert_true(c.options->command.pauses_work);
+    assert_true(c.options->traits.pauses_work);
 }
 
 static void a_job_has_no_start_time_yet(void **state)
@@ -113,7 +113,7 @@ static void the_arguments_do_not_change(void **state)
     assert_string_equal(a.values[FLAG_ONE_OF], "a,b");
     assert_null(a.options->values[SETTING_BALANCE].text);
     assert_null(a.options->values[SETTING_STOP_TIMEOUT].text);
-    assert_false(a.options->command.kills_work);
+    assert_false(a.options->traits.kills_work);
 }
 
 static void files_and_users_need_not_exist(void **state)
@@ -132,7 +132,7 @@ static void invalid_durations_leave_what_doctor_needs(void **state)
     assert_int_equal(read_words("g --slots=2 --cleanup=true --cleanup-timeout=20s --stop-signal=x"), LEASEHOLD_ERR_SETTINGS);
     assert_non_null(strstr(message, "; --cleanup-timeout takes another 20s"));
     assert_int_equal(c.group_count, 2);
-    assert_int_equal(c.options->command.cleanup_ns, 20 * NS_PER_S);
+    assert_int_equal(c.options->traits.cleanup_ns, 20 * NS_PER_S);
 }
 
 static void the_first_error_is_reported(void **state)

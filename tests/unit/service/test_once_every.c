@@ -225,7 +225,7 @@ static void begin_outliving(int interval_s, int64_t start_us, const char *object
                                 .reruns = true };
     w->now.wall_ns = start_us * 1000;
     service_attach_run(w->s, &tick, NULL);
-    w->s->options->command.long_lease_max_ns = once_every_long_lease_max_ns(&tick);
+    w->s->options->traits.long_lease_max_ns = once_every_long_lease_max_ns(&tick);
     g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     struct call *get = script_take(w, "GET", "/leases/g");
     script_stream_open(w, script_take_watch(w, "watch="));

@@ -99,7 +99,7 @@ static void begins(const char *file, int role)
     w = script_open("confirm-stop", "no");
     assert_int_equal(options_parse(w->s->options, "f", file, strlen(file)), 0);
     leasehold_options_set_log(w->s->options, log_line, NULL);
-    w->s->options->command.pauses_work = pauses_work;
+    w->s->options->traits.pauses_work = pauses_work;
     g = script_group(w, "g", role);
     pass(1000);
 }

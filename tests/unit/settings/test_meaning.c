@@ -16,7 +16,7 @@ static struct election_settings settings_of(enum candidate candidate, const char
     leasehold_options *o = leasehold_options_new();
     struct election_settings s;
     char sentence[MESSAGE_MAX] = "";
-    o->command.kills_work = candidate == RUN;
+    o->traits.kills_work = candidate == RUN;
     assert_int_equal(leasehold_options_set(o, "lock", lock), 0);
     if (lease_duration[0])
         assert_int_equal(leasehold_options_set(o, "lease-duration", lease_duration), 0);

@@ -20,7 +20,7 @@ static struct election_settings settle_with_cleanup(const char *text, int64_t cl
     char sentence[MESSAGE_MAX] = "";
     if (options_parse(o, "f", text, strlen(text)) < 0)
         fail_msg("%s", leasehold_options_error(o));
-    o->command.cleanup_ns = cleanup_ms * MS;
+    o->traits.cleanup_ns = cleanup_ms * MS;
     if (options_election(o, &s, sentence) < 0)
         fail_msg("%s: %s", text, sentence);
     leasehold_options_unref(o);
