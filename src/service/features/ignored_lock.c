@@ -84,6 +84,15 @@ void ignored_lock_see_own(leasehold_group *g, const struct record *record, const
     struct ignored_lock *l = g->ignored_lock;
     if (!l)
         return;
+
+    /* Until now this Pod may have had no network at all. */
+    if (!l->was_own_read && !l->was_read) {
+        l->used_until = time_after(service_now(g->service), lease_of(l));
+        l->may_be_used = true;
+        if (!l->call)
+            read_after(l, lease_of(l) / READS_IN_A_LEASE);
+    }
+
     l->was_own_read = true;
     l->own_renew_us = record->mark.present ? record->renew_us : 0;
     memcpy(l->own_uid, version->uid, sizeof l->own_uid);
@@ -100,7 +109,9 @@ static void follow(struct ignored_lock *l, const json_t *object)
     struct record record;
     a->dialect->read(object, l->group->name, &record);
     const char *uid = object_text(fields_get(fields_get(object, "metadata"), "uid"));
-    bool is_new = !record_equal(&record, &l->record);
+    bool is_blank = record.kind == RECORD_ABSENT || (record.kind == RECORD_EMPTIED && !record.mark.present);
+    bool is_tidied_up = is_blank && l->was_read && !ignored_lock_refusal(l->group); /* by an operator, after the move */
+    bool is_new = !record_equal(&record, &l->record) && !is_tidied_up;
     int64_t held_ns = record.kind == RECORD_HELD ? time_from_ms(time_max(record.duration_ms, record.mark.duration_ms)) : 0;
 
     bool was_never_used = !l->was_read && record.kind == RECORD_ABSENT;

@@ -2,7 +2,7 @@
  * another server or in another namespace. This feature reads that lock, before the election begins and then again and again.
  *
  * The group is refused, as in other_locks.h, until that lock has been free for a lease duration: an older standby would have acquired it by
- * then. If it cannot be read from the start, the group waits as long, since older Pods cannot renew it either.
+ * then. If it cannot be read from the start, the group waits as long after it has first read its own lock.
  *
  * The other cluster may run a copy of the application. So a holder that ignores its kubeconfig writes the note "home", and such a lock
  * never refuses a group. */

@@ -454,6 +454,44 @@ static void a_kubeconfig_that_never_works_delays_for_a_lease_duration(void **sta
     assert_int_equal(ignored->reads, reads);
 }
 
+static void a_pod_without_network_begins_that_delay_when_it_has_one(void **state)
+{
+    (void)state;
+    write_lease(ignored, OTHER_UID, "b", 2026, "");
+    ignored->refusal = lease_g->refusal = 503;
+    begins_in_application();
+    pass(30000);
+    lease_g->refusal = 0;
+    pass(10000);
+    ignored->refusal = 0;
+    older_pod_leads(20, 2026);
+    assert_int_equal(lease_g->writes, 0);
+}
+
+static void deleting_the_old_lock_after_the_move_stops_nothing(void **state)
+{
+    (void)state;
+    write_lease(ignored, OTHER_UID, "", 2026, "");
+    begins_in_application();
+    pass(25000);
+    ignored->text[0] = '\0';
+    for (int second = 0; second < 20; second++) {
+        pass(1000);
+        leads();
+    }
+}
+
+static void a_held_lock_that_is_deleted_still_counts(void **state)
+{
+    (void)state;
+    write_lease(ignored, OTHER_UID, "b", 2026, "");
+    begins_in_application();
+    older_pod_leads(10, 2026);
+    ignored->text[0] = '\0';
+    pass(14000);
+    assert_int_equal(lease_g->writes, 0);
+}
+
 static void a_used_lock_that_can_no_longer_be_read_still_counts(void **state)
 {
     (void)state;
@@ -531,6 +569,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_pod_without_access_to_its_own_lock_replaces_no_older_one, prepares, ends),
         cmocka_unit_test_setup_teardown(the_lease_of_a_killed_older_pod_expires_first, prepares, ends),
         cmocka_unit_test_setup_teardown(a_kubeconfig_that_never_works_delays_for_a_lease_duration, prepares, ends),
+        cmocka_unit_test_setup_teardown(a_pod_without_network_begins_that_delay_when_it_has_one, prepares, ends),
+        cmocka_unit_test_setup_teardown(deleting_the_old_lock_after_the_move_stops_nothing, prepares, ends),
+        cmocka_unit_test_setup_teardown(a_held_lock_that_is_deleted_still_counts, prepares, ends),
         cmocka_unit_test_setup_teardown(a_used_lock_that_can_no_longer_be_read_still_counts, prepares, ends),
         cmocka_unit_test_setup_teardown(after_the_move_a_restart_does_not_wait, prepares, ends),
         cmocka_unit_test_setup_teardown(a_second_upgrade_after_a_rollback_waits_again, prepares, ends),
