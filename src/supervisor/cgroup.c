@@ -198,6 +198,23 @@ int cgroup_count(const struct cgroup *cgroup)
     return size < 0 ? -1 : count;
 }
 
+bool cgroup_holds(const struct cgroup *cgroup, int proc_fd, pid_t pid)
+{
+    char name[32], text[2 * PATH_MAX];
+
+    if (cgroup->kill_fd < 0)
+        return false;
+    snprintf(name, sizeof name, "%d/cgroup", (int)pid);
+    int fd = openat(proc_fd, name, O_RDONLY | O_CLOEXEC);
+    ssize_t size = fd < 0 ? -1 : read(fd, text, sizeof text - 1);
+    fd_close(fd);
+    if (size < 0)
+        return true;
+
+    text[size] = '\0';
+    return strstr(text, strrchr(cgroup->directory, '/'));
+}
+
 bool cgroup_unlink(const struct cgroup *cgroup)
 {
     return cgroup->directory[0] == '\0' || rmdir(cgroup->directory) == 0 || errno == ENOENT;

@@ -55,6 +55,9 @@ bool cgroup_is_frozen(const struct cgroup *cgroup);
 /* Returns the number of processes inside, or -1. */
 int cgroup_count(const struct cgroup *cgroup);
 
+/* Returns true if the process is inside, also while it is ending, or if it is gone. False if there is no cgroup. */
+bool cgroup_holds(const struct cgroup *cgroup, int proc_fd, pid_t pid);
+
 /* Removes the cgroup's directory. Returns true if no directory is left; false while processes are inside. */
 bool cgroup_unlink(const struct cgroup *cgroup);
 

@@ -95,7 +95,7 @@ static void report_refusal(struct keeper *k, pid_t pid)
         return;
     k->has_reported_refusal = true;
 
-    if (cgroup_count(&k->shared->cgroup) > 0)
+    if (cgroup_holds(&k->shared->cgroup, k->proc_fd, pid))
         consequence = "it gets no stop signal, and is killed by its cgroup";
     else if (can_end_container(k))
         consequence = "it gets no stop signal, and leasehold exits to kill it with the container";

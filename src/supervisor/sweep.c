@@ -17,7 +17,7 @@ int sweep_round(struct sweep *s)
 
     /* The processes in the cgroup die without our signal. */
     pid_t refusal = tree_take_refusal();
-    s->survivor = refusal != 0 && cgroup_count(s->cgroup) <= 0 ? refusal : 0;
+    s->survivor = refusal != 0 && !cgroup_holds(s->cgroup, s->proc_fd, refusal) ? refusal : 0;
     return round < SWEEP_DOUBLINGS ? 1 << round : SWEEP_PAUSE_MAX_MS;
 }
 

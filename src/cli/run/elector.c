@@ -198,6 +198,9 @@ static void stop(struct elector *x, int reason, int64_t now_ns)
     else if (x->lease_set.urgency == LEASE_SET_AFTER_LOSS && can_pause)
         m.kind = SUPERVISOR_PAUSE;
 
+    if (x->is_out_of_reach && m.kind == SUPERVISOR_MUST_KILL)
+        x->orders.remarks |= ELECTOR_SURVIVOR_WITHOUT_LEASE;
+
     /* After a request of the user, the keeper has stopped the work by itself. */
     bool by_user = m.kind == SUPERVISOR_STOP && m.stop == SUPERVISOR_STOP_REQUEST && reason == LEASEHOLD_REASON_CLOSED;
     if (!by_user || has_failed_probe(x))
@@ -441,8 +444,9 @@ struct elector_orders elector_on_message(struct elector *x, const struct supervi
     case SUPERVISOR_WORK_STOPPED:
         on_work_stopped(x, m);
         break;
-    case SUPERVISOR_STOP_ASKED:
-        leasehold_service_stop(x->service);
+    case SUPERVISOR_STOP_ASKED: /* an election that is closing would not renew after an outage, so for a survivor WORK_STOPPED does this */
+        if (!x->is_out_of_reach || !works(x))
+            leasehold_service_stop(x->service);
         break;
     case SUPERVISOR_WORK_PAUSED:
         if (!works(x) || m->term != x->start.term)

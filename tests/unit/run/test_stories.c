@@ -235,6 +235,38 @@ static void a_survivor_keeps_its_lease_after_an_outage(void **state)
     EXPECT(stage_workers(&stage) == 1 && a->keeper.starts + b->keeper.starts == 2);
 }
 
+static void a_survivor_keeps_its_lease_after_term_and_an_outage(void **state)
+{
+    (void)state;
+    lead(a, "g");
+    start(b, "g");
+    a->program.is_out_of_reach = true;
+    copy_terminate(a);
+    pass(S);
+    outage(true);
+    pass(FAILOVER_MS);
+    outage(false);
+    pass(4 * LEASE_MS);
+    EXPECT(works(a) && !works(b));
+
+    a->program.is_out_of_reach = false;
+    pass(S);
+    EXPECT(!a->runs && works(b));
+}
+
+static void the_log_reports_when_a_survivor_loses_its_lease(void **state)
+{
+    (void)state;
+    lead(a, "g");
+    a->program.is_out_of_reach = true;
+    leasehold_group_resign(a->elector.elections[0], LEASEHOLD_FOREVER);
+    pass(2 * LEASE_MS);
+    EXPECT(!(a->remarks & ELECTOR_SURVIVOR_WITHOUT_LEASE));
+    outage(true);
+    pass(FAILOVER_MS);
+    EXPECT(a->remarks & ELECTOR_SURVIVOR_WITHOUT_LEASE);
+}
+
 /* ---- checks and probes ---- */
 
 static void a_worker_that_hangs_gives_way(void **state)
@@ -549,6 +581,8 @@ int main(void)
         STORY(a_term_is_lost_before_its_work_has_started),
         STORY(a_keeper_that_stays_stopped_is_given_up),
         STORY(a_survivor_keeps_its_lease_after_an_outage),
+        STORY(a_survivor_keeps_its_lease_after_term_and_an_outage),
+        STORY(the_log_reports_when_a_survivor_loses_its_lease),
         STORY(a_worker_that_hangs_gives_way),
         STORY(a_failed_probe_ends_the_run),
         STORY(only_a_ready_worker_has_the_label),
