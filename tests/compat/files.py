@@ -73,7 +73,7 @@ def play(old: Version, new: Version, text: str) -> bool:
         group.roll_out(new, resigns=True)
         assert "to move, stop all candidates" in (w.folder / "log").read_text(), text
 
-        w.end(group.candidates[-1])
+        group.candidates[-1].close()
         w.request("DELETE", f"{COLLECTIONS[kind]}/{name}")
         group.roll_out(new)
         assert group.lock(new, "g") == FILES[text], text
