@@ -54,8 +54,9 @@ struct ledger_entry {
     uint64_t nonce;                      /* in the mark of its last write */
     int64_t told_at;                     /* when it first learned, after its last write, that the lock is gone or has another holder */
     uint64_t worked_term;                /* the last term in which it worked */
-    bool started_unaware; /* when it decided on its last term, it had not yet learned that the lock is gone or has another holder */
-    bool unaware;         /* the same for the start of its last work */
+    bool unaware;                        /* when its last work began, it had not yet learned that the lock is gone or has another holder */
+    bool started_unaware;                /* the same when it decided on its last term, which it has not stopped since */
+    bool resigned;                       /* its last term has ended by a planned handover */
     char identity[LEASEHOLD_IDENTITY_MAX + 1];
     int64_t lease_ns, renew_ns, retry_ns;
     int32_t rate_error_ppm;

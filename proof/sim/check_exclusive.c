@@ -1,5 +1,5 @@
 /* No two workers run at the same true time. An overlap is charged to the process that works after its lease has expired. If there is
- * none, it is charged to the process that began while the other's lease was valid. */
+ * none, it is charged to the process that began while the other's lease was valid, even if the other's worker only begins later. */
 #include "sim/check.h"
 
 /* The longest time from the decision to start a worker to its first action. */
@@ -34,6 +34,20 @@ static enum limit excuse(const struct ledger_entry *holder, int taker)
     return holder->unaware || holder->foreign ? (enum limit)holder->taken_by[taker] : LIMIT_NONE;
 }
 
+static void began_early(struct judge *j, int who, int64_t at, int holder)
+{
+    check_fail_timed(j, CHECK_EXCLUSIVE, who, "%s (process %d) began %.6f s before the lease of %s (process %d) was over, who works",
+                     j->ledger[who].identity, who, (double)(ledger_valid_until(&j->ledger[holder]) - at) / 1e9, j->ledger[holder].identity,
+                     holder);
+}
+
+/* Returns true when the worker that begins now has a valid lease, from a write before the other work began. */
+static bool was_first(const struct ledger_entry *l, int64_t now, const struct live_work *other)
+{
+    bool has_lease = l->holding && now <= ledger_valid_until(l);
+    return has_lease && l->unaware && l->applied_at < other->since;
+}
+
 static void overlap(struct judge *j, const struct fact *f, const struct live_work *other)
 {
     const struct ledger_entry *old = &j->ledger[other->who];
@@ -48,13 +62,14 @@ static void overlap(struct judge *j, const struct fact *f, const struct live_wor
         check_excuse(j, CHECK_EXCLUSIVE, limit);
         return;
     }
-    if (f->at > ledger_valid_until(old) + CHECK_SLACK_NS)
+    if (!new->foreign && was_first(new, f->at, other))
+        began_early(j, other->who, other->since, f->who);
+    else if (f->at > ledger_valid_until(old) + CHECK_SLACK_NS)
         check_fail_timed(j, CHECK_EXCLUSIVE, other->who,
                          "%s (process %d) held on: it works %.6f s after its lease, when %s (process %d) begins", old->identity, other->who,
                          (double)(f->at - ledger_valid_until(old)) / 1e9, new->identity, f->who);
     else
-        check_fail_timed(j, CHECK_EXCLUSIVE, f->who, "%s (process %d) began %.6f s before the lease of %s (process %d) was over, who works",
-                         new->identity, f->who, (double)(ledger_valid_until(old) - f->at) / 1e9, old->identity, other->who);
+        began_early(j, f->who, f->at, other->who);
 }
 
 static bool is_unaware(const struct ledger_entry *l, int64_t at)
@@ -66,6 +81,8 @@ void check_exclusive(struct judge *j, const struct fact *f)
 {
     if (f->kind == FACT_STARTED)
         j->ledger[f->who].started_unaware = is_unaware(&j->ledger[f->who], f->decided);
+    if (f->kind == FACT_STOP || f->kind == FACT_STOPPED)
+        j->ledger[f->who].started_unaware = false;
     if (f->kind == FACT_STOPPED)
         for (int i = 0; i < j->work_count; i++)
             if (j->work[i].who == f->who && j->work[i].term == f->term)
@@ -76,10 +93,10 @@ void check_exclusive(struct judge *j, const struct fact *f)
     if (f->kind != FACT_WORK_BEGINS)
         return;
     struct ledger_entry *l = &j->ledger[f->who];
-    /* A worker can be slow to start. Its term may go on after an edit, while the leader tries to write its record again. */
-    bool starts_late = l->started_unaware && j->leads[f->who];
+    /* A worker can be slow to start. Its term may go on after an edit, while the leader tries to write its record again, or is
+     * killed before it can. */
     if (l->worked_term != f->term) /* in the same term, the work continues after its machine slept */
-        l->unaware = is_unaware(l, f->at) || starts_late;
+        l->unaware = is_unaware(l, f->at) || l->started_unaware;
     l->worked_term = f->term;
     for (int i = 0; i < j->work_count; i++)
         overlap(j, f, &j->work[i]);

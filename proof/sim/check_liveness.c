@@ -1,8 +1,20 @@
-/* Once all faults have ended, there is a leader within the bound that the settings give, and there still is one at the end of the run. */
+/* Once all faults have ended, there is a leader within the bound that the settings give. At the end of the run there still is one, or
+ * a handover is under way. */
 #include "sim/check.h"
+
+/* A higher priority takes over without any fault. The old leader renews until its work has ended, and then releases the lock. */
+static bool is_handing_over(const struct judge *j, int64_t now)
+{
+    for (int i = 0; i < SIM_PROCESSES_MAX; i++)
+        if (j->ledger[i].resigned && now < ledger_reserved_until(&j->ledger[i]))
+            return true;
+    return false;
+}
 
 void check_liveness(struct judge *j, const struct fact *f)
 {
+    if (f->kind == FACT_STARTED || f->kind == FACT_STOP)
+        j->ledger[f->who].resigned = f->kind == FACT_STOP && f->reason == ELECTION_REASON_RESIGNED;
     switch (f->kind) {
     case FACT_STARTED:
     case FACT_RESUMED:
@@ -37,7 +49,8 @@ void check_liveness(struct judge *j, const struct fact *f)
     /* Camel's elector resigns after three conflicts in a row, even when there are no faults. The other candidates then have the whole
      * bound again. */
     bool just_left = j->foreign_left_at > 0 && f->at - j->foreign_left_at < j->leader_by - j->healed_at;
-    if ((!anybody && !just_left) || j->first_leader > j->leader_by) {
+    bool has_leader = anybody || (j->first_leader >= 0 && is_handing_over(j, f->at));
+    if ((!has_leader && !just_left) || j->first_leader > j->leader_by) {
         check_fail(j, CHECK_LIVENESS, SIM_NOBODY, "nobody leads within %.3f s of the end of all faults%s",
                    (double)(j->leader_by - j->healed_at) / 1e9, j->first_leader < 0 ? "" : ", only later or not for good");
         return;

@@ -652,6 +652,26 @@ static void a_leader_in_time_is_sound(void **state)
     assert_sound();
 }
 
+/* a leads in time, and is asked to hand over. The run ends at `end`, before another candidate leads. */
+static void ends_in_a_handover(double end)
+{
+    tell(10, (struct fact){ .kind = FACT_HEALED, .who = SIM_NOBODY, .sent = SECONDS(40) });
+    writes(11, 11.1, A, ELECTION_ACQUIRE);
+    starts(11.2, A, 1, revision, 25);
+    tell(20, (struct fact){ .kind = FACT_STOP, .who = A, .term = 1, .reason = ELECTION_REASON_RESIGNED });
+    writes(30, 30.1, A, ELECTION_RELEASE);
+    tell(end, (struct fact){ .kind = FACT_END, .who = SIM_NOBODY });
+}
+
+static void a_handover_may_last_until_a_lease_after_the_release(void **state)
+{
+    ends_in_a_handover(44);
+    assert_sound();
+    setup(state);
+    ends_in_a_handover(46);
+    assert_broken(CHECK_LIVENESS);
+}
+
 /* ---- fenced ---- */
 
 static void stores(double at, int who, uint64_t term, uint64_t token, bool taken)
@@ -891,6 +911,53 @@ static void a_late_worker_of_a_lost_term_is_seen(void **state)
     assert_broken(CHECK_EXCLUSIVE);
 }
 
+/* a is killed before it can restore its record or end its term. */
+static void a_late_worker_of_a_killed_leader_is_excused(void **state)
+{
+    (void)state;
+    writes(0, 0.1, A, ELECTION_ACQUIRE);
+    starts(0.2, A, 1, revision, 14);
+    operator_leaves(1, (struct record){ .kind = RECORD_EMPTIED });
+    sees(1.1, A);
+    tell(1.5, (struct fact){ .kind = FACT_GONE, .who = A });
+    sees(2.1, B);
+    writes(2.1, 2.2, B, ELECTION_ACQUIRE);
+    works(2.3, B, 1, true);
+    works(3, A, 1, true);
+    assert_sound();
+    assert_int_equal(judge.counts.overlaps[LIMIT_NEWCOMER], 1);
+}
+
+/* While a's machine sleeps, b begins without a write, as Camel does under a record with its name. The machine wakes at `at`. */
+static void wakes_beside_b(double at, bool foreign)
+{
+    tell(0, (struct fact){ .kind = FACT_PROCESS, .who = B, .identity = "b", .lease_ns = SECONDS(60), .foreign = foreign });
+    writes(0, 0.1, A, ELECTION_ACQUIRE);
+    works(0.2, A, 1, true);
+    works(1, A, 1, false);
+    works(2, B, 1, true);
+    works(at, A, 1, true);
+}
+
+static void a_worker_that_wakes_within_its_lease_is_not_charged(void **state)
+{
+    wakes_beside_b(14, true);
+    assert_sound();
+    assert_int_equal(judge.counts.overlaps[LIMIT_OTHER_ELECTOR], 1);
+    setup(state);
+    wakes_beside_b(14, false);
+    assert_broken(CHECK_EXCLUSIVE);
+    assert_non_null(strstr(judge.message, "b (process 1) began"));
+}
+
+static void a_worker_that_wakes_after_its_lease_is_charged(void **state)
+{
+    (void)state;
+    wakes_beside_b(16, true);
+    assert_broken(CHECK_EXCLUSIVE);
+    assert_non_null(strstr(judge.message, "a (process 0) began"));
+}
+
 /* ---- the witness and the long lease ---- */
 
 enum { BY_OPERATOR = RECORD_WITHOUT_TIME + 1 };
@@ -982,6 +1049,7 @@ int main(void)
         cmocka_unit_test_setup(a_healed_world_without_a_leader_is_seen, setup),
         cmocka_unit_test_setup(a_leader_too_late_or_lost_again_is_seen, setup),
         cmocka_unit_test_setup(a_leader_in_time_is_sound, setup),
+        cmocka_unit_test_setup(a_handover_may_last_until_a_lease_after_the_release, setup),
         cmocka_unit_test_setup(a_late_write_refused_is_sound, setup),
         cmocka_unit_test_setup(a_late_write_taken_is_seen, setup),
         cmocka_unit_test_setup(the_latest_term_locked_out_is_seen, setup),
@@ -1004,6 +1072,9 @@ int main(void)
         cmocka_unit_test_setup(an_elector_that_counts_a_shorter_lease_of_its_own_is_excused, setup),
         cmocka_unit_test_setup(a_late_worker_of_a_running_term_is_excused, setup),
         cmocka_unit_test_setup(a_late_worker_of_a_lost_term_is_seen, setup),
+        cmocka_unit_test_setup(a_late_worker_of_a_killed_leader_is_excused, setup),
+        cmocka_unit_test_setup(a_worker_that_wakes_within_its_lease_is_not_charged, setup),
+        cmocka_unit_test_setup(a_worker_that_wakes_after_its_lease_is_charged, setup),
         cmocka_unit_test_setup(the_long_lease_begins_again_only_after_a_missed_version, setup),
         cmocka_unit_test_setup(a_withdrawal_ends_the_long_lease_unless_it_was_restored, setup),
     };
