@@ -300,6 +300,7 @@ struct election_writes {
     bool ours;                                                     /* the known record is the one of `acknowledged` */
     struct election_own_write acknowledged;                        /* the last one that is known to have been applied */
     struct election_own_write unanswered[ELECTION_UNANSWERED_MAX]; /* without an answer */
+    struct election_own_write reusable;                            /* in a shared object: the first forgotten one with the highest stamp */
     /* Grows with each record of another writer, and with each release that we send. An older write of ours then proves nothing any more. */
     uint32_t epoch;
     int64_t last_stamp_us; /* the highest stamp that was applied, or was forgotten while it could still be applied */

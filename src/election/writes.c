@@ -121,6 +121,15 @@ bool write_may_apply(const struct election *e, const struct election_own_write *
     return record_version_equal(&w->base, &e->observed.version);
 }
 
+/* In a shared object the stamp of a forgotten write is used again for a moment, see next_stamp(). */
+static void note_reusable(struct election *e, const struct election_own_write *w)
+{
+    if (w->stamp_us <= e->writes.reusable.stamp_us)
+        return;
+    writes_keep_stamp(e, &e->writes.reusable);
+    e->writes.reusable = *w;
+}
+
 void writes_settle(struct election *e)
 {
     for (uint32_t i = 0; i < ELECTION_UNANSWERED_MAX; i++) {
@@ -135,6 +144,8 @@ void writes_settle(struct election *e)
          * operator can restore a record that was applied without an answer. */
         if (is_create(w) || !e->settings.shared_object)
             writes_keep_stamp(e, w);
+        else
+            note_reusable(e, w);
         w->stamp_us = 0;
     }
 }
@@ -147,12 +158,13 @@ bool any_write_may_apply(const struct election *e)
     return false;
 }
 
-/* Returns a timestamp above all those of our writes that are in the record or may still get there. Writes that were rejected do not count.
- * Otherwise many conflicts would push the timestamps of a dialect with whole seconds ahead of the clock, and electors that compare them
- * with their clock would wait too long. */
+/* Returns a timestamp above all those of our writes that are in the record or may still get there. A forgotten write may have been applied,
+ * too, but it counts only after a unit of time. Otherwise many conflicts would push the timestamps of a dialect with whole seconds ahead of
+ * the clock, and electors that compare them with their clock would wait too long. */
 static int64_t next_stamp(const struct election *e, leasehold_time now)
 {
-    int64_t highest = e->writes.last_stamp_us;
+    bool may_reuse = now.boot_ns - e->writes.reusable.sent.boot_ns < e->settings.stamp_unit_us * NS_PER_US;
+    int64_t highest = time_max(e->writes.last_stamp_us, may_reuse ? 0 : e->writes.reusable.stamp_us);
     for (int i = 0; i < ELECTION_UNANSWERED_MAX; i++)
         if (e->writes.unanswered[i].stamp_us > highest)
             highest = e->writes.unanswered[i].stamp_us;

@@ -6,3 +6,4 @@ foreach(name old_answer_believed late_create_believed restored_record_is_ours re
   renewals_cease_in_a_stop vanished_before_a_conflict restores_for_ever created_without_another_look)
   trace_mutation(${name} election rules)
 endforeach()
+trace_mutation(stamp_reused_for_ever election shared)

@@ -142,6 +142,28 @@ static void an_unknown_write_keeps_its_stamp_to_itself(void **state)
     assert_true(S->write.record.renew_us > stamp);
 }
 
+/* a's clock is behind the stamps. Its write may have been applied and seen, before an operator restored b's record. If the next write
+ * looked the same, a candidate that has missed the restore would count a's lease from the first one. */
+static void a_stamp_is_used_again_only_within_a_second(void **state)
+{
+    SHARED();
+    struct record theirs = stage_marked("b", 15, 0);
+    theirs.renew_us += INT64_C(3600) * 1000000;
+    AT (0) { begins(); watch_stands(); reads(theirs, 10); }
+    AT (15) { clock_ticks(); turn(0); asks_write(ELECTION_ACQUIRE, 10); }
+    int64_t stamp = S->write.record.renew_us;
+    AT (15.6) { conflict(); reads(theirs, 12); }
+    AT (15.999) { turn(0); asks_write(ELECTION_ACQUIRE, 12); }
+    assert_int_equal(S->write.record.renew_us, stamp);
+    AT (16) { conflict(); reads(theirs, 14); }
+    AT (16.1) { turn(0); asks_write(ELECTION_ACQUIRE, 14); }
+    assert_int_equal(S->write.record.renew_us, stamp + 1000000);
+    AT (20) { write_times_out(); }
+    AT (22) { clock_ticks(); reads(theirs, 16); }
+    AT (25) { turn(0); asks_write(ELECTION_ACQUIRE, 16); }
+    assert_int_equal(S->write.record.renew_us, stamp + 2000000);
+}
+
 /* ---- what frees such a record ---- */
 
 static void removed_keys_are_waited_for_by_who_knew_the_record(void **state)
@@ -207,6 +229,7 @@ int main(void)
         cmocka_unit_test(after_a_conflict_the_next_turn_is_asked_for_at_once),
         cmocka_unit_test(conflicts_do_not_push_the_stamp_ahead_of_the_clock),
         cmocka_unit_test(an_unknown_write_keeps_its_stamp_to_itself),
+        cmocka_unit_test(a_stamp_is_used_again_only_within_a_second),
         cmocka_unit_test(removed_keys_are_waited_for_by_who_knew_the_record),
         cmocka_unit_test(an_object_without_the_group_is_taken_at_once_by_who_knew_nothing),
         cmocka_unit_test(an_old_released_mark_frees_nothing_of_a_stranger),
