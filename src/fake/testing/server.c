@@ -57,11 +57,12 @@ static void handle(struct world *w, struct transport_call *call)
     if (found && call->stream) {
         open_stream(w, call, &request);
     } else if (found) {
-        json_t *body = NULL;
-        object_parse(call->body, strlen(call->body), &body);
-        request.verb = strcmp(call->method, "GET") == 0    ? request.name ? STORE_GET : STORE_LIST
-                       : strcmp(call->method, "POST") == 0 ? STORE_CREATE
-                                                           : STORE_UPDATE;
+        json_t *body = json_loads(call->body, JSON_ALLOW_NUL, NULL);
+        request.verb = strcmp(call->method, "GET") == 0     ? request.name ? STORE_GET : STORE_LIST
+                       : strcmp(call->method, "POST") == 0  ? STORE_CREATE
+                       : strcmp(call->method, "PATCH") == 0 ? STORE_PATCH
+                                                            : STORE_UPDATE;
+        request.patch = json_is_array(body) ? STORE_PATCH_JSON : STORE_PATCH_MERGE;
         request.body = body;
         request.manager = "leasehold";
         store_handle(w->store, &request, atomic_load(&w->wall_ns) / 1000, &answer);
