@@ -25,6 +25,17 @@ char *notice_label_body(const char *key, const char *value, size_t *ret_size)
     return dump(json_pack("{s:{s:{s:s?}}}", "metadata", "labels", key, value), ret_size);
 }
 
+char *notice_unlabel_body(const char *key, const char *value, size_t *ret_size)
+{
+    /* A JSON pointer has ~1 for a slash. The key of a label has one slash at most, and no tilde. */
+    const char *slash = strchr(key, '/');
+    json_t *path =
+        slash ? json_sprintf("/metadata/labels/%.*s~1%s", (int)(slash - key), key, slash + 1) : json_sprintf("/metadata/labels/%s", key);
+    json_t *patch = json_pack("[{s:s, s:O, s:s}, {s:s, s:O}]", "op", "test", "path", path, "value", value, "op", "remove", "path", path);
+    json_decref(path);
+    return dump(patch, ret_size);
+}
+
 static bool another_manages_cost(const json_t *metadata)
 {
     const json_t *entries = json_object_get(metadata, "managedFields");

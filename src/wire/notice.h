@@ -14,6 +14,9 @@
  * of memory. */
 char *notice_label_body(const char *key, const char *value, size_t *ret_size);
 
+/* The same for a JSON patch that removes the label from another Pod. The server answers 422 if the Pod has another value, or none. */
+char *notice_unlabel_body(const char *key, const char *value, size_t *ret_size);
+
 /* The Pod of a leader has a deletion cost, so that a roll-out removes it after the other old Pods. A cost that the user has set stays. Ours
  * is written under this field manager, by which a later process of the Pod recognizes it. */
 #define NOTICE_COST "controller.kubernetes.io/pod-deletion-cost"

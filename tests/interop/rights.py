@@ -15,6 +15,9 @@ from support.process import wait_for
 pytestmark = pytest.mark.usefixtures("real_server")
 
 RESOURCES = {"lease": ("coordination.k8s.io", "leases"), "configmap": ("", "configmaps")}
+PODS = f"/api/v1/namespaces/{NAMESPACE}/pods"
+POLICY = REPOSITORY / "deploy/own-pod-policy.yaml"
+EARLIER_POLICY = REPOSITORY / "tests/interop/own-pod-policy-fc2f3411.yaml"
 
 
 class Bare(Program):
@@ -28,6 +31,10 @@ class Bare(Program):
 def complaints(run):
     """What it said, but for its worker's life."""
     return [line for line in run.text().splitlines() if "started the worker" not in line]
+
+
+def relabel(**labels):
+    return {"metadata": {"labels": labels}}
 
 
 def forbidden(verb, group, resource):
@@ -176,27 +183,91 @@ class Notices(Stage):
 class OwnPod(Stage):
     """own-pod-policy.yaml, beside rbac-notices.yaml."""
 
-    def patch(self, pod, user):
-        """Whether the server lets an account change this Pod."""
+    LABELS = {"app": "x", "role": "leader", "leasehold.dev/leader": "true"}
+
+    def create_pod(self, pod, account, labels=None):
+        """The Pod is also a user, with a token as the kubelet would give it."""
+        server = world.server
+        body = {"metadata": {"name": pod, "labels": labels}, "spec": {"serviceAccountName": account, "containers": [{"name": "c", "image": "c"}]}}
+        uid = server.request("POST", PODS, body)["metadata"]["uid"]
+        server.tokens[pod] = server.kubectl("create", "token", account, "--bound-object-kind=Pod", f"--bound-object-name={pod}", f"--bound-object-uid={uid}").strip()
+        server.write_kubeconfig(pod, token=server.tokens[pod])
+
+    def allows(self, user, pod, patch):
         try:
-            world.server.request("PATCH", f"/api/v1/namespaces/{NAMESPACE}/pods/{pod}", {"metadata": {"labels": {"role": "leader"}}}, user=user)
+            world.server.request("PATCH", f"{PODS}/{pod}?dryRun=All", patch, user=user)
         except ApiError as error:
             self.assertIn("may only change the Pod in which it runs", str(error))
             return False
         return True
 
-    def test_no_other_pod(self):
-        name, server = "own-pod", world.server
-        server.account(name, "rbac.yaml", "rbac-notices.yaml")
-        for pod in ("own", "other"):
-            body = {"metadata": {"name": pod}, "spec": {"serviceAccountName": name, "containers": [{"name": "c", "image": "c"}]}}
-            uid = server.request("POST", f"/api/v1/namespaces/{NAMESPACE}/pods", body)["metadata"]["uid"]
-            server.tokens[pod] = server.kubectl("create", "token", name, "--bound-object-kind=Pod", f"--bound-object-name={pod}", f"--bound-object-uid={uid}").strip()
-        self.assertTrue(self.patch("other", user="own"))
-        policy = (REPOSITORY / "deploy/own-pod-policy.yaml").read_text()
-        server.kubectl("apply", "-f", "-", stdin=policy.replace("default:reports", f"{NAMESPACE}:{name}"))
-        self.addCleanup(server.kubectl, "delete", "-f", REPOSITORY / "deploy/own-pod-policy.yaml")
-        wait_for(lambda: not self.patch("other", user="own"), "the policy in effect", 30)
-        self.assertTrue(self.patch("own", user="own"))
-        self.assertFalse(self.patch("own", user=name), "a token that belongs to no Pod")
-        self.assertTrue(self.patch("other", user=ADMIN))
+    def install(self, name, policy):
+        """Creates the account `name`, and its Pods NAME-a and NAME-b."""
+        world.server.account(name, "rbac.yaml", "rbac-notices.yaml")
+        a, b = f"{name}-a", f"{name}-b"
+        self.create_pod(a, name)
+        self.create_pod(b, name)
+        self.assertTrue(self.allows(a, b, relabel(x="y")))
+        policy = policy.replace("default:reports", f"{NAMESPACE}:{name}").replace("leasehold-own-pod", name)
+        world.server.kubectl("apply", "-f", "-", stdin=policy)
+        wait_for(lambda: not self.allows(a, b, relabel(x="y")), "the policy in effect", 30)
+        self.assertTrue(self.allows(a, a, {}), "a candidate reads its Pod by an empty patch")
+        return a, b
+
+    def is_labelled(self, pod):
+        return "leasehold.dev/leader" in world.server.request("GET", f"{PODS}/{pod}")["metadata"].get("labels", {})
+
+    def lose_leader(self, name, a, b, keeps_label=True):
+        """Returns b when it has the label."""
+        (first,) = self.start(Ours, a, more=[world.Lock(name, "lease", a), "--label-pod=leasehold.dev/leader=true"])
+        wait_for(lambda: self.is_labelled(a), "the first label", 30)
+        first.crash()
+        if not keeps_label:
+            world.server.request("PATCH", f"{PODS}/{a}", {"metadata": {"labels": None}})
+        (second,) = self.start(Ours, b, more=[world.Lock(name, "lease", b), "--label-pod=leasehold.dev/leader=true"])
+        wait_for(lambda: self.is_labelled(b), "the second label", 60)
+        return second
+
+    def test_no_other_change(self):
+        name = "own-pod"
+        own, _ = self.install(name, POLICY.read_text())
+        self.create_pod("sibling", name, self.LABELS)
+        world.server.account("stranger", "rbac.yaml")
+        self.create_pod("strange", "stranger", self.LABELS)
+        removal = relabel(role=None)
+        self.assertTrue(self.allows(own, own, relabel(role="leader")))
+        self.assertTrue(self.allows(own, "sibling", removal))
+        self.assertTrue(self.allows(ADMIN, "sibling", relabel(x="y")))
+        self.assertFalse(self.allows(own, "strange", removal), "the Pod of another account")
+        self.assertFalse(self.allows(name, own, relabel(role="leader")), "a token that belongs to no Pod")
+        self.assertFalse(self.allows(name, "sibling", removal), "the same")
+
+        owner = {"apiVersion": "v1", "kind": "ConfigMap", "name": "n", "uid": "u"}
+        others = [{}, relabel(app=None), relabel(role="other"), relabel(role=None, app="y"), relabel(role=None, app=None),
+                  relabel(**{"role": None, "leasehold.dev/leader": None, "x": "y"}), {**removal, "spec": {"containers": [{"name": "c", "image": "d"}]}}]
+        others += [{"metadata": {**removal["metadata"], field: value}}
+                   for field, value in (("annotations", {"a": "b"}), ("finalizers", ["a.b/c"]), ("ownerReferences", [owner]), ("generateName", "g"))]
+        self.assertEqual([patch for patch in others if self.allows(own, "sibling", patch)], [])
+
+    def test_the_new_leader_takes_the_label(self):
+        a, b = self.install("takes", POLICY.read_text())
+        second = self.lose_leader("takes", a, b)
+        wait_for(lambda: not self.is_labelled(a), "the first label to go", 30)
+        self.assertNotIn("denies", second.text())
+
+    def test_the_policy_of_an_earlier_release(self):
+        a, b = self.install("earlier", EARLIER_POLICY.read_text())
+        second = self.lose_leader("earlier", a, b)
+        second.says("deploy/own-pod-policy.yaml")
+        self.wait_renewals("earlier")
+        self.assertEqual((second.text().count("denies"), self.is_labelled(a), self.is_labelled(b)), (1, True, True))
+
+    def test_a_missing_label_is_no_denial(self):
+        a, b = self.install("missing", EARLIER_POLICY.read_text())
+        second = self.lose_leader("missing", a, b, keeps_label=False)
+        self.wait_renewals("missing")
+        self.assertNotIn("denies", second.text())
+
+    def wait_renewals(self, name):
+        seen = set()
+        wait_for(lambda: seen.add(world.server.lease(name)["spec"]["renewTime"]) or len(seen) > 3, "three renewals", 60)

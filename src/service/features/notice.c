@@ -14,6 +14,7 @@
 #include "wire/notice.h"
 #include "wire/object.h"
 #include "wire/pod.h"
+#include "wire/status.h"
 
 #define LIMIT_NS (5 * NS_PER_S)
 #define LINGER_NS NS_PER_S
@@ -21,6 +22,7 @@
 enum { PAUSE_DOUBLINGS = 5 };
 
 static void send_label(struct notice *n);
+static void unlabel_lost(struct notice *n);
 static void send_event(struct notice *n);
 static bool ends(struct notice *n);
 
@@ -65,6 +67,7 @@ static void warn(struct notice *n, const char *verb, const char *resource, const
 static void cancel(struct notice *n)
 {
     service_cancel(n->service, &n->label_call);
+    service_cancel(n->service, &n->unlabel_call);
     service_cancel(n->service, &n->event_call);
 }
 
@@ -80,7 +83,7 @@ static bool ends(struct notice *n)
     leasehold_service *s = n->service;
     if (n->group)
         return false;
-    if (n->label_call || n->event_call)
+    if (n->label_call || n->unlabel_call || n->event_call)
         return true;
     struct notice **at = &s->notices;
     while (*at != n)
@@ -91,6 +94,21 @@ static bool ends(struct notice *n)
 }
 
 /* ---- the label ---- */
+
+/* The groups of --slots and --one-of share the label and the cost. `other` may be NULL. */
+static bool shares_label(const struct notice *n, const struct notice *other)
+{
+    return other && strcmp(other->path, n->path) == 0 && strcmp(other->key, n->key) == 0 && strcmp(other->value, n->value) == 0;
+}
+
+/* Returns the notice of a group that wants this label, or NULL. A removal that is retried for one group must not remove it for another. */
+static struct notice *find_leading(const struct notice *n)
+{
+    for (const leasehold_group *g = n->service->groups; g; g = g->next)
+        if (shares_label(n, g->notice) && g->notice->wanted)
+            return g->notice;
+    return NULL;
+}
 
 static void on_timer(struct timer *timer)
 {
@@ -155,10 +173,11 @@ static void send_cost(struct notice *n, const struct transport_answer *a)
         try_again_later(n);
         return;
     }
-    if (notice_cost_is_due(pod, n->wanted)) {
+    bool leads = find_leading(n) != NULL;
+    if (notice_cost_is_due(pod, leads)) {
         char path[sizeof n->path + sizeof query];
         size_t size = 0;
-        char *body = notice_cost_body(pod, n->wanted, &size);
+        char *body = notice_cost_body(pod, leads, &size);
         snprintf(path, sizeof path, "%s%s", n->path, query);
         patch_pod(n, path, body, size, &handler);
     }
@@ -180,19 +199,6 @@ static void on_label(void *user, const struct transport_answer *a)
     ends(n);
 }
 
-/* The groups of --slots and --one-of share the label. A removal that is retried for one group must not remove it for another. */
-static bool needs_label(const struct notice *n)
-{
-    for (const leasehold_group *g = n->service->groups; g; g = g->next) {
-        const struct notice *other = g->notice;
-        if (!other || !other->wanted || other->is_withheld)
-            continue;
-        if (strcmp(other->path, n->path) == 0 && strcmp(other->key, n->key) == 0 && strcmp(other->value, n->value) == 0)
-            return true;
-    }
-    return false;
-}
-
 static void send_label(struct notice *n)
 {
     static const struct transport_handler handler = { .on_answer = on_label };
@@ -202,7 +208,8 @@ static void send_label(struct notice *n)
     if (n->group) /* otherwise the timer ends the last second */
         timers_set(&n->service->timers, &n->timer, LEASEHOLD_NEVER);
     n->settled = true;
-    char *body = notice_label_body(n->key, needs_label(n) ? n->value : NULL, &size);
+    const struct notice *leading = find_leading(n);
+    char *body = notice_label_body(n->key, leading && !leading->is_withheld ? n->value : NULL, &size);
     patch_pod(n, n->path, body, size, &handler);
 }
 
@@ -217,6 +224,71 @@ static void want_label(struct notice *n, bool wanted)
     n->settled = false;
     n->failures = 0;
     send_label(n);
+}
+
+/* ---- the label of a lost leader, which cannot remove it (docs/kubernetes.md, "Reach only the leader") ---- */
+
+static void follow_holder(struct notice *n, const struct record *record)
+{
+    char pod[MEMBER_NAME_MAX + 1];
+    if (!leader_pod_name(record->holder, pod))
+        pod[0] = '\0';
+
+    bool is_released = record->kind == RECORD_EMPTIED && record->mark.released;
+    if (n->holder[0] && strcmp(n->holder, pod) != 0 && !is_released)
+        snprintf(n->lost[n->losses++ % NOTICE_LOST_MAX], sizeof *n->lost, "%s", n->holder);
+    snprintf(n->holder, sizeof n->holder, "%s", pod);
+}
+
+/* Returns true if the Pod leads a group with this label, or if we cannot know that now. */
+static bool may_lead(const struct notice *n, const char *pod)
+{
+    char name[MEMBER_NAME_MAX + 1];
+    for (const leasehold_group *g = n->service->groups; g; g = g->next) {
+        const struct election *e = &g->election;
+        bool is_unknown = !election_knows_lock(e) || election_failures(e) > 0;
+        bool leads = leader_pod_name(election_leader(e), name) && strcmp(name, pod) == 0;
+        if (shares_label(n, g->notice) && (is_unknown || leads))
+            return true;
+    }
+    return false;
+}
+
+static void on_unlabel(void *user, const struct transport_answer *a)
+{
+    struct notice *n = user;
+    struct status status = { 0 };
+    n->unlabel_call = NULL;
+    bool is_final = went_well(a) || is_denied(a) || a->status == 404;
+    if (ends(n) || !is_final) /* the next renewal retries */
+        return;
+
+    status_parse(a->body, a->body_size, &status);
+    bool had_no_label = a->status == 422 && !status_is_admission(&status);
+    if (is_denied(a) && !had_no_label) {
+        char text[MESSAGE_MAX];
+        snprintf(text, sizeof text,
+                 "the API server denies removing the label %.80s from %.80s, which lost the lock, so a Service may still send requests "
+                 "there: allow this, as deploy/own-pod-policy.yaml of this version does",
+                 n->key, n->lost[n->unlabelling]);
+        lock_warn_group(n->group->lock, n->group, text);
+    }
+    n->lost[n->unlabelling][0] = '\0';
+    unlabel_lost(n);
+}
+
+static void unlabel_lost(struct notice *n)
+{
+    static const struct transport_handler handler = { .on_answer = on_unlabel };
+    char path[POD_PATH_MAX];
+    size_t size = 0;
+    for (size_t i = 0; i < NOTICE_LOST_MAX && n->wanted && !n->unlabel_call; i++) {
+        if (!n->lost[i][0] || may_lead(n, n->lost[i]) || pod_path(n->group->namespace_, n->lost[i], path, sizeof path) < 0)
+            continue;
+        char *body = notice_unlabel_body(n->key, n->value, &size);
+        n->unlabelling = i;
+        start(n, "PATCH", "application/json-patch+json", path, body, size, &handler, &n->unlabel_call);
+    }
 }
 
 /* ---- Events ---- */
@@ -298,10 +370,33 @@ void notice_outlived(leasehold_group *g, int64_t outage_ns)
     post_event(g->notice, what);
 }
 
+static void keep_labels_right(struct notice *n, const struct election_update *u, int64_t now_ns)
+{
+    const struct election *e = &n->group->election;
+    follow_holder(n, election_record(e));
+    if (u->started_leading || u->extended)
+        unlabel_lost(n);
+
+    /* A new leader may not know yet that this Pod leads, and remove its label. That request ends within its time limit. */
+    struct notice *leading = u->leader_changed ? find_leading(n) : NULL;
+    if (leading)
+        leading->repeat_ns = time_sum(now_ns, LIMIT_NS);
+    if (u->extended && n->repeat_ns && now_ns >= n->repeat_ns) {
+        n->repeat_ns = 0;
+        want_label(n, n->wanted);
+    }
+
+    bool server_is_back = n->is_cut_off && election_failures(e) == 0;
+    n->is_cut_off = election_failures(e) > 0;
+    if (server_is_back && (!n->settled || n->label_call)) {
+        service_cancel(n->service, &n->label_call); /* it may hang */
+        want_label(n, n->wanted);
+    }
+}
+
 static void follow_term(leasehold_group *g, const struct election_update *u, int64_t now_ns)
 {
     struct notice *n = g->notice;
-    (void)now_ns;
     if (!n)
         return;
 
@@ -313,6 +408,8 @@ static void follow_term(leasehold_group *g, const struct election_update *u, int
         want_label(n, true);
     if (u->started_leading)
         post_event(n, "became leader");
+    if (n->key[0])
+        keep_labels_right(n, u, now_ns);
 }
 
 /* Requests under way have one more second to end. The service closes only after that, since the process often exits as soon as the service

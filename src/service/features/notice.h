@@ -16,6 +16,8 @@
 
 extern const struct feature notice_feature;
 
+enum { NOTICE_LOST_MAX = 4 }; /* a further lost leader replaces the oldest */
+
 struct notice {
     leasehold_service *service;
     /* NULL: the group has finished, and the requests under way have a last second to end. */
@@ -31,6 +33,12 @@ struct notice {
     struct transport_call *label_call; /* for the label or the cost; NULL: none */
     uint32_t failures;                 /* in a row */
     struct timer timer;                /* for the next try */
+    bool is_cut_off;                   /* the last request for the lock has failed */
+    int64_t repeat_ns;                 /* the first renewal after this CLOCK_BOOTTIME sends the label again; 0: none does */
+    /* The Pods of the lock's holder, and of earlier holders that did not release it. "": none. */
+    char holder[MEMBER_NAME_MAX + 1], lost[NOTICE_LOST_MAX][MEMBER_NAME_MAX + 1];
+    size_t losses, unlabelling; /* how many there were, and the index of the one that unlabel_call is for */
+    struct transport_call *unlabel_call;
     /* Kubernetes Events. They are sent one at a time, and only the newest one waits. */
     bool events;
     struct transport_call *event_call;
