@@ -3,7 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { NAME_SIZE = 32, RUNS_MAX = 3000 };
+/* A run of whole services takes 25 to 100 times as long as the others. */
+enum { NAME_SIZE = 32, RUNS_MAX = 3000, BYTES_RUNS_MAX = 100 };
 
 struct shrinking {
     struct world *world;
@@ -23,7 +24,7 @@ static void name_of(const char *message, char ret[NAME_SIZE])
 static bool fails(struct shrinking *k)
 {
     char name[NAME_SIZE];
-    if (k->told->runs >= RUNS_MAX)
+    if (k->told->runs >= (k->r->menu.depth == DEPTH_BYTES ? BYTES_RUNS_MAX : RUNS_MAX))
         return false;
     k->told->runs++;
     if (world_run(k->world, k->r->seed, replay_menu(k->r)) == 0)
