@@ -28,6 +28,7 @@ struct inject_needs {
     bool locks_are_configmaps, reads_pods, writes_events;
     json_t *release_options; /* the words that `leasehold release` must get, too */
     json_int_t stop_s;       /* from TERM until the worker and its cleanup have ended */
+    json_int_t healthy_s;    /* --healthy-after, rounded up */
 };
 
 struct inject {
@@ -46,6 +47,7 @@ struct inject {
     json_t *workload, *pod, *container; /* borrowed from the documents; `pod` is the spec of the template */
     const char *name;                   /* of the workload */
     bool was_wrapped;                   /* the input is the output of an earlier pass */
+    bool serves_in_trial;               /* the Pods get /readyz?worker */
     int port;
 };
 

@@ -47,6 +47,10 @@ int inject_port_of(const char *address);
 bool inject_route_services(struct inject *j);
 void inject_announce_rollout(struct inject *j);
 
+/* readiness.c */
+bool inject_plan_readiness(struct inject *j);
+void inject_set_readiness(struct inject *j, const struct inject_needs *needs);
+
 /* outlive.c */
 bool inject_outlives(const struct inject *j);
 bool inject_complete_outlive(struct inject *j);

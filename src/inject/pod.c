@@ -65,7 +65,7 @@ static void wrap_container(struct inject *j)
 
     tree_put(j->container, "ports", json_pack("{ss si}", "name", PORT_NAME, "containerPort", j->port));
     add_probe(j->container, "livenessProbe", "/livez", 10);
-    add_probe(j->container, "readinessProbe", "/readyz", 1); /* after a trial, the Service has no endpoint until this passes */
+    add_probe(j->container, "readinessProbe", "/readyz", 1); /* after a takeover, a Service has no endpoint until this passes */
 }
 
 /* ---- our containers ---- */
@@ -191,7 +191,7 @@ static void add_volumes(struct inject *j)
     json_object_set_new(annotations, key, json_sprintf("%s%s" PROGRAM_VOLUME "," LOCK_VOLUME, others, others[0] ? "," : ""));
 }
 
-/* Also with one replica, so that adding standbys does not change the template and restart the worker. */
+/* Also with one replica, since more can be added without `inject`. */
 static void spread(struct inject *j)
 {
     if (json_array_size(tree_get(j->pod, "topologySpreadConstraints")) > 0)

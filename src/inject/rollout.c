@@ -166,9 +166,6 @@ static bool add_standbys(struct inject *j)
     else if (j->request->replicas == 1)
         inject_note(j, "a StatefulSet with one replica has no old Pod that could take over from a broken version: give --replicas 3");
 
-    json_int_t ready_s = tree_number(j->workload, "spec.minReadySeconds", 0);
-    if (ready_s > 0 && !tree_get(j->options, "--healthy-after"))
-        inject_note(j, "standbys also pass minReadySeconds: if a new worker must survive that long, give --healthy-after=%llds", ready_s);
     if (needs_own_node(j->pod))
         inject_note(j, "with host ports or anti-affinity, each Pod may need its own node, and the rollout of a Deployment one more");
     if (!tree_get(j->workload, "metadata.uid"))

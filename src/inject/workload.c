@@ -73,6 +73,7 @@ struct field {
 
 static const struct field workload_fields[] = {
     { "spec.replicas", NUMBER },
+    { "spec.minReadySeconds", NUMBER },
     { "spec.strategy", MAPPING },
     { "spec.strategy.rollingUpdate", MAPPING },
     { "spec.template.metadata", MAPPING },

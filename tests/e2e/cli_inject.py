@@ -81,6 +81,39 @@ def test_a_second_pass_changes_only_what_is_given():
     assert "Service" in refusal("--label-pod=c=d", text=inject("--label-pod=a=b"))
 
 
+def readiness(text):
+    """The path of the probe, minReadySeconds and --healthy-after."""
+    found = (re.search(pattern, text) for pattern in (r"path: (/readyz.*)", r"minReadySeconds: (.*)", r"--healthy-after=(.*)"))
+    return tuple(match and match[1] for match in found)
+
+
+@pytest.mark.parametrize(("own", "options", "of_three", "of_one"), [
+    (0, "", ("10", None), ("0", None)),
+    (0, "--healthy-after=200ms", ("6", "200ms"), ("0", "200ms")),
+    (3, "", ("10", None), ("3", None)),
+    (10, "", ("15", "10s"), ("10", None)),
+    (60, "--healthy-after=2s", ("60", "2s"), ("60", "2s")),
+    (60, "--healthy-after=2m", ("125", "2m"), ("60", "2m")),
+])
+def test_old_pods_stay_until_the_proof(own, options, of_three, of_one):
+    three = inject("--replicas=3", *options.split(), text=APP + f"  minReadySeconds: {own}\n")
+    assert readiness(three) == ("/readyz?worker", *of_three)
+    assert inject(text=three) == inject("--replicas=3", *options.split(), text=three) == three
+
+    one = inject("--replicas=1", text=three)
+    assert readiness(one) == ("/readyz", *of_one)
+    assert "leasehold.dev/min-ready-seconds" not in one
+    assert readiness(inject("--replicas=3", text=one)) == readiness(three)
+
+
+def test_min_ready_seconds_follow_later_changes():
+    long = inject("--replicas=3", "--healthy-after=1m")
+    assert readiness(inject("--healthy-after=1s", text=long)) == ("/readyz?worker", "6", "1s")
+
+    edited = inject("--replicas=3").replace("minReadySeconds: 10", "minReadySeconds: 30")
+    assert readiness(inject(text=edited)) == ("/readyz?worker", "35", "30s")
+
+
 @pytest.mark.parametrize(("options", "remedy"), [
     ("--image=", "needs --image"), ("a b", "one FILE"), ("/missing", "cannot read"), ("--replicas=0", "from 1 to"),
     ("-n x", "kubectl or Helm"), ("--context=x", "kubectl or Helm"), ("--token=x", "mount a Secret"), ("--config=/missing", "as options"),

@@ -111,7 +111,8 @@ class Application:
         scaled = self.apply(self.inject(original, "--replicas=3"))
         assert scaled["replicas"] == 3
         assert self.workload.startswith("StatefulSet/") or scaled["strategy"]["rollingUpdate"]["maxUnavailable"] == 0
-        assert scaled["template"] == wrapped["template"], "adding standbys would restart the worker"
+        assert scaled["minReadySeconds"] == 10
+        assert json.dumps(scaled["template"]) == json.dumps(wrapped["template"]).replace('"/readyz"', '"/readyz?worker"')
 
     def unwrap(self, original):
         template = json.dumps(self.apply(original)["template"])

@@ -40,7 +40,7 @@ static void expect(const char *text, const char *part, bool is_wanted)
 static char *pass(struct example e, const char *input)
 {
     json_t *names = json_pack("[s]", "app");
-    const struct inject_needs needs = { .groups = names, .locks = names, .stop_s = 30 };
+    const struct inject_needs needs = { .groups = names, .locks = names, .stop_s = 30, .healthy_s = 5 };
     struct inject j;
     e.request.image = "leasehold";
     char *output = inject_plan(&e.request, input, strlen(input), &j) ? inject_render(&j, &needs) : NULL;
@@ -154,11 +154,39 @@ static void rollout_gets_standbys_later(void **state)
     CHECK(.request = three, .has = "replicas: 3 strategy: type: RollingUpdate rollingUpdate: maxUnavailable: 0 maxSurge: 100%");
     CHECK(.request = three, .spec = "strategy: {rollingUpdate: {maxSurge: 1}}", .has = "maxSurge: 1 ", .note = "only safe if");
     CHECK(.request = three, .spec = "strategy: {rollingUpdate: {maxSurge: 0}}", .has = "maxSurge: 100%");
-    CHECK(.request = three, .spec = "minReadySeconds: 60", .note = "--healthy-after=60s");
     CHECK(.request = three, .pod = "hostNetwork: true", .note = "its own node");
     CHECK(.request = three, .top = "metadata: {name: app, uid: u}", .error = "without --replicas first");
     CHECK(.request = three, .container = WRAPPED, .spec = recreate, .top = "metadata: {name: app, uid: u}", .error = "rollout status");
     CHECK(.request = three, .container = WRAPPED, .spec = recreate, .top = "metadata: {name: app, uid: u}, status: {updatedReplicas: 1}");
+}
+
+#define BY_WORKER "path: /readyz?worker "
+#define BY_PROOF "path: /readyz "
+
+static void rollout_serves_in_the_trial_only_if_old_pods_stay(void **state)
+{
+    (void)state;
+    const struct inject_request two = { .replicas = 2 };
+    const char *released = WRAPPED ", readinessProbe: {httpGet: {path: /readyz, port: leasehold}}";
+    CHECK(.request = two, .has = BY_WORKER);
+    CHECK(.request = two, .has = "minReadySeconds: 10", .lacks = "--healthy-after");
+    CHECK(.request = two, .top = "kind: StatefulSet", .has = BY_WORKER);
+    CHECK(.container = released, .spec = "replicas: 3", .has = BY_WORKER);
+
+    CHECK(.has = BY_PROOF, .lacks = "minReadySeconds");
+    CHECK(.request.replicas = 1, .has = BY_PROOF, .lacks = "minReadySeconds");
+    CHECK(.spec = "replicas: 3", .has = BY_PROOF);
+    CHECK(.container = released, .has = BY_PROOF);
+    CHECK(.container = released, .spec = "replicas: 3, strategy: {type: Recreate}", .has = BY_PROOF);
+    CHECK(.request = two, .top = "kind: StatefulSet", .spec = "podManagementPolicy: Parallel", .has = BY_PROOF);
+    CHECK(.request = two, .container = "env: [{name: LEASEHOLD_HEALTHY_AFTER, value: 1m}]", .has = BY_PROOF);
+
+    CHECK(.request = two, .spec = "minReadySeconds: 5", .has = "minReadySeconds: 10", .lacks = "--healthy-after");
+    CHECK(.request = two, .spec = "minReadySeconds: 6", .has = "--healthy-after=6s");
+    CHECK(.request.replicas = 1, .spec = "minReadySeconds: 60", .note = "--healthy-after=60s", .lacks = "--healthy-after");
+    CHECK(.request = two, .spec = "minReadySeconds: soon", .error = "whole number");
+    CHECK(.request = two, .spec = "progressDeadlineSeconds: 10", .has = "progressDeadlineSeconds: 20");
+    CHECK(.request = two, .spec = "progressDeadlineSeconds: 11", .has = "progressDeadlineSeconds: 11");
 }
 
 static void stateful_sets(void **state)
@@ -270,6 +298,7 @@ int main(void)
         cmocka_unit_test(the_rest_stays),
         cmocka_unit_test(rollout_begins_with_recreate),
         cmocka_unit_test(rollout_gets_standbys_later),
+        cmocka_unit_test(rollout_serves_in_the_trial_only_if_old_pods_stay),
         cmocka_unit_test(stateful_sets),
         cmocka_unit_test(volumes),
         cmocka_unit_test(services),
