@@ -53,6 +53,7 @@ struct ledger_entry {
     uint8_t taken_by[SIM_PROCESSES_MAX]; /* enum limit: the excuse of each one */
     uint64_t nonce;                      /* in the mark of its last write */
     int64_t told_at;                     /* when it first learned, after its last write, that the lock is gone or has another holder */
+    int64_t missed_at;                   /* when it last received that there is no lock object */
     uint64_t worked_term;                /* the last term in which it worked */
     bool unaware;                        /* when its last work began, it had not yet learned that the lock is gone or has another holder */
     bool started_unaware;                /* the same when it decided on its last term, which it has not stopped since */

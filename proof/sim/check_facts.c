@@ -43,6 +43,12 @@ void check_token(struct judge *j, const struct fact *f)
     j->tokens[j->token_count++ % CHECK_TOKENS] = (struct term_token){ f->decided, f->token, f->who };
 }
 
+/* A 404 has no version. If one arrives while a write is under way, the lock may have been deleted after that write. */
+static bool is_in_doubt(const struct ledger_entry *l)
+{
+    return l->missed_at > l->sent_at;
+}
+
 void check_needless(struct judge *j, const struct fact *f)
 {
     if (f->kind == FACT_APPLIED || f->kind == FACT_OPERATED) {
@@ -57,7 +63,7 @@ void check_needless(struct judge *j, const struct fact *f)
             j->touched_at = f->at;
         j->touched_by = f->who;
     }
-    if (f->kind == FACT_EXTENDED && j->intact[f->who] == CHECK_RESTORED)
+    if (f->kind == FACT_EXTENDED && j->intact[f->who] == CHECK_RESTORED && !is_in_doubt(&j->ledger[f->who]))
         j->intact[f->who] = CHECK_INTACT;
     if (f->kind == FACT_STOP && f->reason == ELECTION_REASON_LOST && j->intact[f->who] == CHECK_INTACT)
         check_fail(j, CHECK_NEEDLESS, f->who, "process %d takes its record for lost, but nobody else touched it", f->who);

@@ -119,6 +119,8 @@ static void received(struct judge *j, const struct fact *f)
     bool stale = reader->holding && (shown ? shown < reader->version : f->sent < reader->applied_at);
     if (!is_of(reader, f->after) && !repeated && !stale && reader->told_at <= reader->applied_at)
         reader->told_at = f->at;
+    if (!shown)
+        reader->missed_at = f->at;
     if (shown && shown == reader->witness.newest && f->sent < f->at) /* a read shows that the conflict was with a known version */
         reader->witness.had_conflict = false;
 

@@ -911,6 +911,30 @@ static void a_late_worker_of_a_lost_term_is_seen(void **state)
     assert_broken(CHECK_EXCLUSIVE);
 }
 
+/* a creates its deleted lock again, and later takes it for lost. A read may report it as missing while that write is under way. */
+static void restores_and_gives_up(bool is_in_doubt)
+{
+    const struct record absent = { .kind = RECORD_ABSENT };
+    writes(0, 0.1, A, ELECTION_ACQUIRE);
+    starts(0.2, A, 1, revision, 14);
+    operator_leaves(1, absent);
+    tell(1.1, (struct fact){ .kind = FACT_RECEIVED, .who = A, .sent = SECONDS(1), .after = &absent });
+    writes(1.1, 1.2, A, ELECTION_RENEW);
+    if (is_in_doubt)
+        tell(1.3, (struct fact){ .kind = FACT_RECEIVED, .who = A, .sent = SECONDS(1.1), .after = &absent });
+    tell(1.4, (struct fact){ .kind = FACT_EXTENDED, .who = A, .term = 1, .sent = SECONDS(15) });
+    tell(4, (struct fact){ .kind = FACT_STOP, .who = A, .term = 1, .reason = ELECTION_REASON_LOST });
+}
+
+static void an_answer_after_a_404_does_not_prove_a_restore(void **state)
+{
+    restores_and_gives_up(true);
+    assert_sound();
+    setup(state);
+    restores_and_gives_up(false);
+    assert_broken(CHECK_NEEDLESS);
+}
+
 /* a is killed before it can restore its record or end its term. */
 static void a_late_worker_of_a_killed_leader_is_excused(void **state)
 {
@@ -1072,6 +1096,7 @@ int main(void)
         cmocka_unit_test_setup(an_elector_that_counts_a_shorter_lease_of_its_own_is_excused, setup),
         cmocka_unit_test_setup(a_late_worker_of_a_running_term_is_excused, setup),
         cmocka_unit_test_setup(a_late_worker_of_a_lost_term_is_seen, setup),
+        cmocka_unit_test_setup(an_answer_after_a_404_does_not_prove_a_restore, setup),
         cmocka_unit_test_setup(a_late_worker_of_a_killed_leader_is_excused, setup),
         cmocka_unit_test_setup(a_worker_that_wakes_within_its_lease_is_not_charged, setup),
         cmocka_unit_test_setup(a_worker_that_wakes_after_its_lease_is_charged, setup),
