@@ -47,10 +47,6 @@ int inject_port_of(const char *address);
 bool inject_route_services(struct inject *j);
 void inject_announce_rollout(struct inject *j);
 
-/* readiness.c */
-bool inject_plan_readiness(struct inject *j);
-void inject_set_readiness(struct inject *j, const struct inject_needs *needs);
-
 /* outlive.c */
 bool inject_outlives(const struct inject *j);
 bool inject_complete_outlive(struct inject *j);
@@ -59,11 +55,13 @@ void inject_mount_key(struct inject *j);
 void inject_keep_rights(struct inject *j, const char *name, const char *account);
 bool inject_advise_outlive(struct inject *j, const struct inject_needs *needs);
 
-void inject_allow_kill(struct inject *j);                                     /* capabilities.c */
-bool inject_check_hazards(struct inject *j);                                  /* hazards.c */
-bool inject_set_rollout(struct inject *j);                                    /* rollout.c */
-bool inject_take_probes(struct inject *j);                                    /* probes.c */
-bool inject_grant_rights(struct inject *j, const struct inject_needs *needs); /* rights.c */
-void inject_wrap_pod(struct inject *j, const struct inject_needs *needs);     /* pod.c */
+void inject_allow_kill(struct inject *j);                                      /* capabilities.c */
+bool inject_check_hazards(struct inject *j);                                   /* hazards.c */
+bool inject_set_rollout(struct inject *j);                                     /* rollout.c */
+bool inject_take_probes(struct inject *j);                                     /* probes.c */
+bool inject_plan_readiness(struct inject *j);                                  /* readiness.c */
+void inject_set_readiness(struct inject *j, const struct inject_needs *needs); /* readiness.c */
+bool inject_grant_rights(struct inject *j, const struct inject_needs *needs);  /* rights.c */
+void inject_wrap_pod(struct inject *j, const struct inject_needs *needs);      /* pod.c */
 
 #endif

@@ -87,31 +87,29 @@ def readiness(text):
     return tuple(match and match[1] for match in found)
 
 
-@pytest.mark.parametrize(("own", "options", "of_three", "of_one"), [
-    (0, "", ("10", None), ("0", None)),
-    (0, "--healthy-after=200ms", ("6", "200ms"), ("0", "200ms")),
-    (3, "", ("10", None), ("3", None)),
-    (10, "", ("15", "10s"), ("10", None)),
-    (60, "--healthy-after=2s", ("60", "2s"), ("60", "2s")),
-    (60, "--healthy-after=2m", ("125", "2m"), ("60", "2m")),
+@pytest.mark.parametrize(("own", "options", "min_ready", "healthy_after"), [
+    (0, "", "10", None),
+    (0, "--healthy-after=200ms", "6", "200ms"),
+    (3, "", "10", None),
+    (10, "", "15", "10s"),
+    (60, "--healthy-after=2s", "65", "2s"),
+    (60, "--healthy-after=2m", "125", "2m"),
 ])
-def test_old_pods_stay_until_the_proof(own, options, of_three, of_one):
+def test_old_pods_stay_until_the_proof(own, options, min_ready, healthy_after):
     three = inject("--replicas=3", *options.split(), text=APP + f"  minReadySeconds: {own}\n")
-    assert readiness(three) == ("/readyz?worker", *of_three)
+    assert readiness(three) == ("/readyz?worker", min_ready, healthy_after)
     assert inject(text=three) == inject("--replicas=3", *options.split(), text=three) == three
 
     one = inject("--replicas=1", text=three)
-    assert readiness(one) == ("/readyz", *of_one)
-    assert "leasehold.dev/min-ready-seconds" not in one
-    assert readiness(inject("--replicas=3", text=one)) == readiness(three)
+    assert readiness(one) == ("/readyz", str(int(min_ready) - 5), healthy_after)
+    assert inject("--replicas=3", text=one) == three
 
 
 def test_min_ready_seconds_follow_later_changes():
-    long = inject("--replicas=3", "--healthy-after=1m")
-    assert readiness(inject("--healthy-after=1s", text=long)) == ("/readyz?worker", "6", "1s")
-
-    edited = inject("--replicas=3").replace("minReadySeconds: 10", "minReadySeconds: 30")
-    assert readiness(inject(text=edited)) == ("/readyz?worker", "35", "30s")
+    three = inject("--replicas=3")
+    assert readiness(inject("--healthy-after=1m", text=three)) == ("/readyz?worker", "65", "1m")
+    assert readiness(inject(text=three.replace("minReadySeconds: 10", "minReadySeconds: 30"))) == ("/readyz?worker", "30", "25s")
+    assert inject(text=three.replace("minReadySeconds: 10", "minReadySeconds: 0")) == three
 
 
 @pytest.mark.parametrize(("options", "remedy"), [
