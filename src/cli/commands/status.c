@@ -6,6 +6,7 @@
 
 #include "base/time.h"
 #include "cli/commands/commands.h"
+#include "cli/common/api.h"
 #include "cli/common/events.h"
 #include "cli/common/list.h"
 #include "cli/common/slots.h"
@@ -17,6 +18,7 @@
 #include "service/lock.h"
 #include "service/features/once_every_rule.h"
 #include "wire/object.h"
+#include "wire/pod.h"
 #include "base/time_text.h"
 
 enum { FLAG_OBSERVE, FLAG_ALL, FLAG_SLOTS, FLAG_WATCH, FLAG_TIMEOUT, FLAGS };
@@ -234,25 +236,71 @@ static void explain_trials(const struct list_row *row)
         const struct revision *r = &row->revisions.tried.items[i];
         cli_log("status", "%s: any Pods of revision %s are not ready, since its worker has not been healthy (trial %d: %s)", row->group,
                 r->name, r->trials, trial_state(row, r));
+        if (strcmp(trial_state(row, r), "running") != 0)
+            cli_log("status", "if such Pods remain, roll back, or for another trial delete one or run `%s transfer %s POD -n %s`",
+                    program_name, row->group, row->namespace_);
     }
+}
+
+/* Returns the length of the workload's name. To name a Pod, a Deployment appends -HASH-RANDOM, and a StatefulSet -ORDINAL. */
+static size_t workload_length(const char *pod, bool is_deployment)
+{
+    size_t length = strlen(pod);
+    for (int dashes = is_deployment ? 2 : 1; dashes > 0 && length > 0;)
+        dashes -= pod[--length] == '-';
+    return length;
+}
+
+/* The lock does not show a rollout that waits before its trial. This is only a hint, so all errors are ignored. */
+static void explain_pods(const struct arguments *a, const struct list_row *row)
+{
+    const char *leader = row->record.holder, *revision = leading_revision(row);
+    bool is_deployment = strstr(leader, revision);
+    const char *label = is_deployment ? "pod-template-hash" : "controller-revision-hash";
+    char selector[SETTING_SELECTOR_MAX], path[POD_PATH_MAX], message[MESSAGE_MAX];
+    struct patience p = patience_begin(ADDRESS_WAIT_NS, true);
+    struct api *api;
+    snprintf(selector, sizeof selector, "%s,%s!=%s", label, label, revision);
+    if (!revision[0] || pod_list_path(row->namespace_, selector, "", path, sizeof path) < 0 || api_open(a, &p, &api, message) < 0)
+        return;
+
+    struct api_answer answer;
+    struct pod_list list = { .count = 0 };
+    api_request(api, "GET", path, NULL, NULL, ADDRESS_WAIT_NS, &answer);
+    pod_list_parse(answer.body, answer.size, &list);
+    for (size_t i = 0, length = workload_length(leader, is_deployment); i < list.count; i++) {
+        struct pod pod;
+        bool waits = pod_read(pod_list_item(&list, i), &pod) == 0 && !pod.ready && !pod.terminating;
+        if (waits && workload_length(pod.name, is_deployment) == length && strncmp(pod.name, leader, length) == 0) {
+            cli_log("status", "%s: Pod %s of another revision is not ready; `kubectl %s %s -n %s` says why", row->group, pod.name,
+                    pod.phase == MEMBER_RUNNING ? "logs --all-containers" : "describe pod", pod.name, row->namespace_);
+            break;
+        }
+    }
+    pod_list_clear(&list);
+    api_answer_clear(&answer);
+    api_close(api);
 }
 
 static int print_rows(const struct arguments *a, const struct list_row *rows, size_t count)
 {
     int result = 0;
+    bool is_table = !a->names && !a->json && !a->yaml;
     text_let_signals_end();
-    if (a->names)
+    if (is_table)
+        result = print_table(rows, count, a->wide, a->values[FLAG_ALL] != NULL);
+    else if (a->names)
         print_names(rows, count, a->operands_count > 0);
-    else if (a->json || a->yaml)
+    else
         for (size_t i = 0; i < count && result == 0; i++)
             result = print_object(&rows[i], a->yaml);
-    else
-        result = print_table(rows, count, a->wide, a->values[FLAG_ALL] != NULL);
     for (size_t i = 0; i < count; i++) {
         explain_silence(&rows[i]);
         explain_wait(&rows[i], a->options);
         explain_trials(&rows[i]);
     }
+    if (is_table && (count == 1 || a->operands_count > 0))
+        explain_pods(a, &rows[0]);
     if (result < 0)
         cli_log("status", "out of memory");
     return result < 0 ? EXIT_FAILED : EXIT_OK;
@@ -291,8 +339,7 @@ static void note_address(struct list_row *row, const leasehold_event *e)
 
 static void await_address(struct session *s, const leasehold_group *g, int64_t end, struct list_row *row)
 {
-    int64_t until = now_ns() + ADDRESS_WAIT_NS;
-    until = until < end ? until : end;
+    int64_t until = time_min(now_ns() + ADDRESS_WAIT_NS, end);
     const leasehold_event *e = NULL;
     while (!row->looked_up && session_next(s, until, &e) == 1)
         note_address(row, e);

@@ -1,0 +1,64 @@
+"""What `leasehold status` says about a rollout that waits."""
+from __future__ import annotations
+
+import json
+
+from e2e.cli_world import PATIENCE, Workers
+from support.process import wait_for
+
+PODS = "/api/v1/namespaces/default/pods"
+HASH, REVISION = "pod-template-hash", "controller-revision-hash"
+
+
+class Stalled(Workers):
+    def lead(self, pod: str, revision: str) -> None:
+        self.run_worker(pod, flags=("--revision", revision, "--healthy-after", "200ms"))
+        self.works(pod)
+        wait_for(lambda: json.loads(self.leasehold("status", "g", "-o", "json").stdout).get("proven_revisions") == [revision], "the proof")
+
+    def put_pod(self, name: str, labels: dict[str, str], phase: str = "Running", ready: bool = False) -> None:
+        self.request("POST", PODS, {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name, "labels": labels},
+                                    "spec": {"containers": [{"name": "c", "image": "i"}]}})
+        status = {"phase": phase, "conditions": [{"type": "Ready", "status": str(ready)}]}
+        self.request("PATCH", f"{PODS}/{name}/status", {"status": status}, "application/merge-patch+json")
+
+    def hints(self, *words: str) -> str:
+        done = self.leasehold("status", *words)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return str(done.stderr)
+
+    def test_a_failed_trial_names_the_ways_on(self) -> None:
+        self.lead("old", "one")
+        self.assertEqual(self.run_worker("new", "false", flags=("--revision", "two")).wait(PATIENCE), 1)
+        self.works("old", self.events("new")[-1]["boottime_ns"])
+        self.assertIn("if such Pods remain, roll back, or for another trial delete one or run `leasehold transfer g POD -n default`", self.hints("g"))
+
+    def test_a_running_trial_needs_no_command(self) -> None:
+        self.run_worker("new", flags=("--revision", "two", "--healthy-after", "10m"))
+        self.works("new")
+        self.assertRegex(self.hints("g"), r"^.*\(trial 1: running\)\n$")
+
+    def test_a_pod_of_a_deployment_waits_before_its_trial(self) -> None:
+        self.lead("my-app-5f6d8-aaaaa", "5f6d8")
+        self.put_pod("my-app-5f6d8-bbbbb", {HASH: "5f6d8"})
+        self.put_pod("my-app-7d4b9c-aaaaa", {HASH: "7d4b9c"}, ready=True)
+        self.put_pod("my-app-db-7d4b9c-aaaaa", {HASH: "7d4b9c"})
+        self.put_pod("my-web-7d4b9c-aaaaa", {HASH: "7d4b9c"})
+        self.put_pod("my-app-db-0", {REVISION: "my-app-db-7d4b9c"})
+        self.assertEqual(self.hints("g"), "")
+
+        self.put_pod("my-app-7d4b9c-bbbbb", {HASH: "7d4b9c"})
+        self.put_pod("my-app-7d4b9c-ccccc", {HASH: "7d4b9c"})
+        hint = ("leasehold status: g: Pod my-app-7d4b9c-bbbbb of another revision is not ready; "
+                "`kubectl logs --all-containers my-app-7d4b9c-bbbbb -n default` says why\n")
+        self.assertEqual((self.hints("g"), self.hints(), self.hints("g", "-o", "json")), (hint, hint, ""))
+
+        self.fault(action="refuse", code=403, resource="pods")
+        self.assertEqual((self.hints("g"), self.hints()), ("", ""))
+
+    def test_a_pod_of_a_stateful_set_does_not_start(self) -> None:
+        self.lead("app-0", "app-5f6d8")
+        self.put_pod("app-db-0", {REVISION: "app-db-7d4b9c"})
+        self.assertEqual(self.hints("g"), "")
+        self.put_pod("app-10", {REVISION: "app-7d4b9c"}, "Pending")
+        self.assertIn("`kubectl describe pod app-10 -n default` says why", self.hints("g"))
