@@ -1,6 +1,6 @@
-# The permissions for two options of candidates: `--label-pod` patches the candidate's own Pod, and `--kubernetes-events` creates Events. Without
-# these permissions a candidate can still lead, and logs a warning that names the missing permission. Apply this file in addition to rbac.yaml or
-# rbac-configmap.yaml.
+# The permissions for two options of candidates: `--label-pod` patches the candidate's own Pod and that of a lost leader, and
+# `--kubernetes-events` creates Events. Without these permissions a candidate can still lead, and logs a warning that names the missing permission.
+# Apply this file in addition to rbac.yaml or rbac-configmap.yaml.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

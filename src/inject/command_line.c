@@ -110,6 +110,7 @@ bool inject_complete_command(struct inject *j)
     if (!inject_find_port(j))
         return false;
     take_stop(j);
+    inject_plan_readiness(j);
     tree_set(j->options, "--local-lock", json_string(LOCK_FOLDER "/lock"));
     tree_set(j->options, "--revision", json_string("$(" REVISION_VARIABLE ")"));
     if (!inject_complete_outlive(j))

@@ -76,6 +76,35 @@ static void note_unwrapped(struct inject *j)
         inject_note(j, "the worker is not PID 1, which /init of s6-overlay needs: in that case, give the program itself as `-- CMD`");
 }
 
+/* True if the input changes this object for the old Pods, too. It does not if the name ends in a number or a hash. */
+static bool is_shared(const struct inject *j, const char *kind, const char *name)
+{
+    json_t *object = inject_find_nearby(j, kind, name);
+    const char *dash = strrchr(name, '-'), *end = dash ? dash + 1 : "";
+    bool is_versioned = strpbrk(end, "0123456789") && strspn(end, "0123456789abcdefghkmtv.") == strlen(end);
+    return object && !is_versioned && !tree_is_true(object, "immutable");
+}
+
+static void note_price(struct inject *j)
+{
+    enum { LONG_DELAY_S = 10 };
+    const char *shared = NULL;
+    json_t *env = tree_get(j->container, "env"), *sources = tree_get(j->container, "envFrom");
+    TREE_EACH (mount, tree_get(j->container, "volumeMounts")) {
+        json_t *volume = tree_find(tree_get(j->pod, "volumes"), "name", tree_text(mount, "name"));
+        if (is_shared(j, "ConfigMap", tree_text(volume, "configMap.name")) ||
+            is_shared(j, "Secret", tree_text(volume, "secret.secretName")))
+            shared = tree_text(volume, "name");
+    }
+
+    if (shared)
+        inject_note(j, "a typo in a mounted ConfigMap or Secret (volume %s) also stops the old version: use versioned names", shared);
+    if (tree_find(env, "valueFrom.secretKeyRef", NULL) || tree_find(sources, "secretRef", NULL))
+        inject_note(j, "standbys keep old variables from a Secret: run `kubectl rollout restart` when it changes");
+    if (tree_number(j->container, "readinessProbe.initialDelaySeconds", 0) >= LONG_DELAY_S)
+        inject_note(j, "each rollout and failover waits for initialDelaySeconds of the readinessProbe: use a startupProbe instead");
+}
+
 bool inject_check_hazards(struct inject *j)
 {
     if (tree_is(j->pod, "os.name", "windows") ||
@@ -93,6 +122,7 @@ bool inject_check_hazards(struct inject *j)
 
     note_network_policies(j);
     note_unwrapped(j);
+    note_price(j);
     if (tree_is(json_object_get(tree_get(j->workload, "metadata.labels"), "app.kubernetes.io/managed-by"), "", "Helm"))
         inject_note(j, "use inject as post-renderer in every `helm upgrade`: an upgrade without it unwraps the application");
     return check_names(j);

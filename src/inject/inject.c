@@ -5,9 +5,8 @@ _Static_assert((int)INJECT_ERROR_MAX >= (int)MESSAGE_MAX, "stream_read() writes 
 
 bool inject_plan(const struct inject_request *request, const char *text, size_t size, struct inject *ret)
 {
-    static bool (*const steps[])(struct inject *) = { inject_find_workload,   inject_read_command,   inject_check_hazards,
-                                                      inject_take_probes,     inject_route_services, inject_plan_readiness,
-                                                      inject_complete_command };
+    static bool (*const steps[])(struct inject *) = { inject_find_workload, inject_read_command,   inject_check_hazards,
+                                                      inject_take_probes,   inject_route_services, inject_complete_command };
     *ret = (struct inject){ .request = request,
                             .notes = json_array(),
                             .commands = json_array(),

@@ -59,7 +59,7 @@ void inject_allow_kill(struct inject *j);                                      /
 bool inject_check_hazards(struct inject *j);                                   /* hazards.c */
 bool inject_set_rollout(struct inject *j);                                     /* rollout.c */
 bool inject_take_probes(struct inject *j);                                     /* probes.c */
-bool inject_plan_readiness(struct inject *j);                                  /* readiness.c */
+void inject_plan_readiness(struct inject *j);                                  /* readiness.c */
 void inject_set_readiness(struct inject *j, const struct inject_needs *needs); /* readiness.c */
 bool inject_grant_rights(struct inject *j, const struct inject_needs *needs);  /* rights.c */
 void inject_wrap_pod(struct inject *j, const struct inject_needs *needs);      /* pod.c */

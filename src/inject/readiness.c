@@ -20,7 +20,7 @@ static bool waits_for_min_ready(const struct inject *j)
     return replicas > 1 && (j->request->replicas || was_rolling);
 }
 
-bool inject_plan_readiness(struct inject *j)
+void inject_plan_readiness(struct inject *j)
 {
     json_int_t own_s = tree_number(j->workload, "spec.minReadySeconds", 0);
     if (tree_is(j->container, PATH, BY_WORKER) && own_s >= MARGIN_S) { /* an earlier pass has added it */
@@ -36,7 +36,6 @@ bool inject_plan_readiness(struct inject *j)
         tree_set(j->options, "--healthy-after", json_sprintf("%llds", own_s));
     else if (is_too_short && j->request->replicas)
         inject_note(j, "standbys also pass minReadySeconds: if a new worker must survive that long, give --healthy-after=%llds", own_s);
-    return true;
 }
 
 void inject_set_readiness(struct inject *j, const struct inject_needs *needs)

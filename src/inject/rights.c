@@ -102,7 +102,7 @@ static json_t *make_rules(struct inject *j, const struct inject_needs *needs)
     if (tree_get(j->options, "--label-pod")) {
         allow(rules, "", "pods", NULL, json_pack("[s]", "patch"));
         inject_note(j, "to label the leader, the Role has the permission to patch Pods, all of the namespace: deploy/own-pod-policy.yaml "
-                       "limits each Pod to itself");
+                       "limits what it may change");
     }
     return rules;
 }

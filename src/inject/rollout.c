@@ -165,6 +165,8 @@ static bool add_standbys(struct inject *j)
         roll_without_gap(j);
     else if (j->request->replicas == 1)
         inject_note(j, "a StatefulSet with one replica has no old Pod that could take over from a broken version: give --replicas 3");
+    else
+        inject_note(j, "a StatefulSet starts its worker twice in a rollout: use a Deployment if the Pods need no stable names");
 
     if (needs_own_node(j->pod))
         inject_note(j, "with host ports or anti-affinity, each Pod may need its own node, and the rollout of a Deployment one more");

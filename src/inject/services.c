@@ -1,6 +1,4 @@
-/* Makes the Services of the workload select only its leader.
- *
- * They do not get publishNotReadyAddresses. Only a Pod itself removes its label, so the leader of a lost node would keep its traffic. */
+/* Makes the Services of the workload select only its leader. */
 #include <string.h>
 
 #include "inject/internal.h"

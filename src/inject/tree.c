@@ -87,7 +87,7 @@ json_t *tree_find(json_t *list, const char *path, const char *text)
 {
     json_t *found = NULL;
     TREE_EACH (item, list)
-        if (tree_is(item, path, text))
+        if (text ? tree_is(item, path, text) : tree_get(item, path) != NULL)
             found = item;
     return found;
 }

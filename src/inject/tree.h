@@ -29,7 +29,7 @@ bool tree_is_true(json_t *node, const char *path);
 /* Returns `otherwise` if there is no whole number from 0 to INT32_MAX. */
 json_int_t tree_number(json_t *node, const char *path, json_int_t otherwise);
 
-/* Returns the last item of `list` that has `text` at `path`, or NULL. */
+/* Returns the last item of `list` that has `text` at `path`, or NULL. If `text` is NULL, any value matches. */
 json_t *tree_find(json_t *list, const char *path, const char *text);
 /* True if the mapping `labels` has all pairs of `selector`. */
 bool tree_selects(json_t *selector, json_t *labels);

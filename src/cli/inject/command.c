@@ -12,6 +12,7 @@
 #include "inject/stream.h"
 #include "inject/tree.h"
 #include "settings/locks.h"
+#include "wire/object.h"
 
 enum { FLAG_IMAGE = FLAGS, FLAG_WORKLOAD, FLAG_CONTAINER, FLAG_REPLICAS, FLAG_NO_SIDECAR, FLAG_SHARED_VOLUMES, INJECT_FLAGS };
 _Static_assert((int)INJECT_FLAGS <= (int)FLAGS_MAX, "struct arguments has room for all values");
@@ -101,14 +102,6 @@ static bool read_run_options(const struct arguments *a, json_t *options)
     return pass_on(options, "output", a->json ? "json" : NULL, false) && pass_on(options, "config", a->config, false);
 }
 
-static bool is_utf8(const char *text)
-{
-    json_t *string = json_string(text);
-    bool is_valid = string != NULL;
-    json_decref(string);
-    return is_valid;
-}
-
 /* Returns an exit code. */
 static int read_request(const struct arguments *a, struct inject_request *r)
 {
@@ -121,7 +114,7 @@ static int read_request(const struct arguments *a, struct inject_request *r)
         json_array_append_new(r->command, json_string(a->rest[i]));
 
     for (int i = 0; i < a->words_count; i++)
-        if (a->words[i] != a->operands[0] && !is_utf8(a->words[i]))
+        if (a->words[i] != a->operands[0] && !object_is_utf8(a->words[i]))
             return flags_refuse(a, "options and CMD must be UTF-8");
     if (!r->image || !r->image[0] || strpbrk(r->image, " \t\n"))
         return flags_refuse(a, "needs --image with the name of Leasehold's image in your registry");

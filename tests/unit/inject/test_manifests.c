@@ -21,7 +21,7 @@ struct example {
     const char *beside;                       /* another document */
     struct inject_request request;
     const char *has, *lacks; /* in the output, with single blanks for all white space */
-    const char *note, *error;
+    const char *note, *no_note, *error;
 };
 
 #define CHECK(...) check((struct example){ __VA_ARGS__ })
@@ -50,6 +50,7 @@ static char *pass(struct example e, const char *input)
         assert_string_equal(j.error, "");
     expect(j.error, e.error, true);
     expect(notes, e.note, true);
+    expect(notes, e.no_note, false);
     assert_int_equal(output == NULL, e.error != NULL);
     free(notes);
     inject_free(&j);
@@ -290,6 +291,38 @@ static void hazards(void **state)
     CHECK(.beside = "{kind: NetworkPolicy, spec: {policyTypes: [Egress]}}", .note = "reach the API server");
 }
 
+#define MOUNT "volumeMounts: [{name: v, mountPath: /v}]"
+#define MAP_VOLUME(name) "volumes: [{name: v, configMap: {name: " name "}}]"
+#define MAP(name) .pod = MAP_VOLUME(name), .beside = "{kind: ConfigMap, metadata: {name: " name "}}"
+
+static void the_price(void **state)
+{
+    (void)state;
+    const char *shared = "(volume v) also stops the old version: use versioned names";
+    CHECK(.container = MOUNT, MAP("settings"), .note = shared);
+    CHECK(.container = MOUNT, MAP("app-k8s"), .note = shared);
+    CHECK(.container = MOUNT, MAP("app-db"), .note = shared);
+    CHECK(.container = MOUNT, .pod = "volumes: [{name: v, secret: {secretName: s}}]", .beside = "{kind: Secret, metadata: {name: s}}",
+          .note = shared);
+    CHECK(.container = MOUNT, MAP("settings-v2"), .no_note = shared);
+    CHECK(.container = MOUNT, MAP("settings-8mbdf7882g"), .no_note = shared);
+    CHECK(.container = MOUNT, .pod = MAP_VOLUME("s"), .beside = "{kind: ConfigMap, metadata: {name: s}, immutable: true}",
+          .no_note = shared);
+    CHECK(.container = MOUNT, .pod = MAP_VOLUME("elsewhere"), .no_note = shared);
+    CHECK(MAP("unmounted"), .no_note = shared);
+
+    CHECK(.container = "env: [{name: A, valueFrom: {secretKeyRef: {name: s, key: k}}}]", .note = "rollout restart");
+    CHECK(.container = "envFrom: [{secretRef: {name: s}}]", .note = "rollout restart");
+    CHECK(.container = "env: [{name: A, value: a}], envFrom: [{configMapRef: {name: s}}]", .no_note = "rollout restart");
+
+    CHECK(.container = "readinessProbe: {tcpSocket: {port: 1}, initialDelaySeconds: 10}", .note = "use a startupProbe");
+    CHECK(.container = "readinessProbe: {tcpSocket: {port: 1}, initialDelaySeconds: 9}", .no_note = "startupProbe");
+
+    CHECK(.top = "kind: StatefulSet", .request.replicas = 2, .note = "worker twice");
+    CHECK(.top = "kind: StatefulSet", .no_note = "twice");
+    CHECK(.request.replicas = 2, .no_note = "twice");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -306,6 +339,7 @@ int main(void)
         cmocka_unit_test(accounts),
         cmocka_unit_test(added_containers),
         cmocka_unit_test(hazards),
+        cmocka_unit_test(the_price),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
