@@ -17,8 +17,8 @@ HERE = pathlib.Path(__file__).resolve().parent
 # What programs of these commits use, works with every later version.
 VERSIONS = {"f2666d0": "f2666d0d59ba096c4d3334337d111761dfc72bbc", "b0145bc": "b0145bc1084c70d4fd6dee1dcddc933c29858fcd",
             "11f9713e": "11f9713e7a835984bfda2db329eb48b4d62a63d1", "fc2f3411": "fc2f34115ba7655a49065bb00d647793d0d4eada"}
-PARTS = ("judges", "abi", "surface", "programs", "packages", "handover", "files", "jobs", "manifests")
-WAIT = ("surface", "handover", "files", "jobs", "manifests")
+PARTS = ("judges", "abi", "surface", "programs", "packages", "handover", "files", "jobs", "manifests", "rollouts")
+WAIT = ("surface", "handover", "files", "jobs", "manifests", "rollouts")
 
 
 def output_of(*words: object) -> tuple[bool, str]:

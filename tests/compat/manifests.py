@@ -73,6 +73,7 @@ class Pod:
             labels = self.w.request("GET", f"/api/v1/namespaces/default/pods/{self.name}")["metadata"]["labels"]
             return bool(service["spec"]["selector"].items() <= labels.items())
         wait_for(lambda: self.passes("livenessProbe") and self.passes("readinessProbe") and is_selected(), f"{self.name} to serve")
+        wait_for(lambda: get(f"http://127.0.0.1:{self.port}/readyz")[0] == 200, f"the proof of {self.name}")  # in place of minReadySeconds
 
 
 def enforce(w: World, role: Any) -> None:
@@ -90,6 +91,10 @@ def play(new: Version, tool: Version, image: Version, kind: str, *options: str) 
         text, objects = inject(w, tool.leasehold, application(w, kind, new.build / "stamper", w.folder / "$(POD_NAME).stamps"), *ALWAYS, *options)
         again = inject(w, new.leasehold, text)[1]
         assert again.keys() == objects.keys(), f"a second pass of today's inject makes {list(again)} of {list(objects)}"
+        upgraded = again[f"{kind}/app"]
+        assert pod_of(upgraded)["containers"][0]["readinessProbe"]["httpGet"]["path"] == "/readyz?worker", "a second pass keeps the old probe"
+        assert upgraded["spec"]["minReadySeconds"] == 6, upgraded["spec"]
+        assert again["Role/app-leasehold"] == objects["Role/app-leasehold"], "a second pass changes the Role"
         if "--outlive=1h" in options:  # on an empty Lease, the first worker would wait for a lease duration
             assert w.run(tool.leasehold, "run", "app", "--", "true").returncode == 0
         enforce(w, objects["Role/app-leasehold"])
