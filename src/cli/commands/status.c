@@ -234,8 +234,8 @@ static void explain_trials(const struct list_row *row)
 {
     for (size_t i = 0; i < row->revisions.tried.count; i++) {
         const struct revision *r = &row->revisions.tried.items[i];
-        cli_log("status", "%s: any Pods of revision %s are not ready, since its worker has not been healthy (trial %d: %s)", row->group,
-                r->name, r->trials, trial_state(row, r));
+        cli_log("status", "%s: any standby Pods of revision %s are not ready, since its worker has not been healthy (trial %d: %s)",
+                row->group, r->name, r->trials, trial_state(row, r));
         if (strcmp(trial_state(row, r), "running") != 0)
             cli_log("status", "if such Pods remain, roll back, or for another trial delete one or run `%s transfer %s POD -n %s`",
                     program_name, row->group, row->namespace_);
