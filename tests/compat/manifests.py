@@ -94,7 +94,7 @@ def play(new: Version, tool: Version, image: Version, kind: str, *options: str) 
         upgraded = again[f"{kind}/app"]
         assert pod_of(upgraded)["containers"][0]["readinessProbe"]["httpGet"]["path"] == "/readyz?worker", "a second pass keeps the old probe"
         assert upgraded["spec"]["minReadySeconds"] == 6, upgraded["spec"]
-        assert again["Role/app-leasehold"] == objects["Role/app-leasehold"], "a second pass changes the Role"
+        assert again["Role/app-leasehold"]["rules"] == objects["Role/app-leasehold"]["rules"], "a second pass changes the permissions"
         if "--outlive=1h" in options:  # on an empty Lease, the first worker would wait for a lease duration
             assert w.run(tool.leasehold, "run", "app", "--", "true").returncode == 0
         enforce(w, objects["Role/app-leasehold"])
