@@ -3,33 +3,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/command_text.h"
 #include "base/time_text.h"
 #include "election/declared.h"
 #include "service/group.h"
 #include "service/metrics.h"
 
 /* ---- the command ---- */
-
-static void append(char command[MESSAGE_MAX], const char *text)
-{
-    size_t used = strlen(command);
-    snprintf(command + used, MESSAGE_MAX - used, "%s", text);
-}
-
-/* An operator pastes the command into a shell, and the holder's name can be any text. An empty value adds nothing. */
-static void add_argument(char command[MESSAGE_MAX], const char *before, const char *value)
-{
-    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./:@";
-    const char *quote = value[strspn(value, plain)] ? "'" : "";
-    if (!value[0])
-        return;
-
-    append(command, before);
-    append(command, quote);
-    for (; *value; value++)
-        append(command, *value == '\'' ? "'\\''" : (char[]){ *value, '\0' });
-    append(command, quote);
-}
 
 void long_wait_command(const struct long_wait_lock *lock, char ret[MESSAGE_MAX])
 {
@@ -38,16 +18,16 @@ void long_wait_command(const struct long_wait_lock *lock, char ret[MESSAGE_MAX])
         setting_duration_text(lock->lease_ns, lease);
 
     ret[0] = '\0';
-    add_argument(ret, "leasehold release ", lock->group);
-    add_argument(ret, " --holder-is-dead ", declared_name(lock->record));
-    add_argument(ret, " -n ", lock->namespace_);
-    add_argument(ret, " --lock-name ", strcmp(lock->name, lock->group) != 0 ? lock->name : "");
-    add_argument(ret, " --lease-duration ", lease);
+    command_text_add(ret, "leasehold release ", lock->group);
+    command_text_add(ret, " --holder-is-dead ", declared_name(lock->record));
+    command_text_add(ret, " -n ", lock->namespace_);
+    command_text_add(ret, " --lock-name ", strcmp(lock->name, lock->group) != 0 ? lock->name : "");
+    command_text_add(ret, " --lease-duration ", lease);
     if (!lock->server)
         return;
-    add_argument(ret, " --kubeconfig ", options_value(lock->server, SETTING_KUBECONFIG));
-    add_argument(ret, " --context ", options_value(lock->server, SETTING_CONTEXT));
-    add_argument(ret, " --server ", options_value(lock->server, SETTING_SERVER));
+    command_text_add(ret, " --kubeconfig ", options_value(lock->server, SETTING_KUBECONFIG));
+    command_text_add(ret, " --context ", options_value(lock->server, SETTING_CONTEXT));
+    command_text_add(ret, " --server ", options_value(lock->server, SETTING_SERVER));
 }
 
 /* ---- a candidate ---- */
