@@ -62,7 +62,7 @@ DECIDERS = {f"src/cli/{name}" for name in ("run/elector", "run/once_every", "run
 DECIDER_LINKS = re.compile(r"""^(_.* | mem(cpy|set|cmp|move) | str(cmp|len|rchr|toull) | snprintf | abort
     | leasehold_(event_.*|options_(set|error)|strerror|service_(open|stop|error|unref))
     | leasehold_group_(open|close|unref|name|namespace|identity|resign|work_stopped|work_paused)
-    | (job|lease_set|vitals)_(?!log|runner).* | service_attach_run | once_every_.* | rollout_set_passing | notice_withhold_label
+    | (job|lease_set|vitals)_(?!log|runner).* | service_attach_run | once_every_.* | rollout_set_worker | notice_withhold_label
     | session_another_leads | slots_(open_base|base_is_forbidden) | supervisor_(exit_code|ended_by_term))$""", re.VERBOSE)
 
 

@@ -137,6 +137,17 @@ static void put_slack(FILE *to, const struct metrics_row *rows, size_t count)
             put_seconds(to, "leasehold_renew_slack_least_seconds", &rows[i], rows[i].figures.least_slack_ns);
 }
 
+static void put_worker(FILE *to, const struct metrics_row *rows, size_t count)
+{
+    if (count == 0 || !rows[0].has_worker)
+        return;
+    put_family(to, "leasehold_worker_ready", "gauge",
+               "on the leader: 1 while its worker runs, and passes its startup and readiness probes");
+    for (size_t i = 0; i < count; i++)
+        if (rows[i].leading)
+            put_sample(to, "leasehold_worker_ready", &rows[i], rows[i].is_worker_ready);
+}
+
 /* Only for groups with the option outlive. */
 static void put_heirs(FILE *to, const struct metrics_row *rows, size_t count)
 {
@@ -190,6 +201,7 @@ void metrics_write(FILE *to, const struct metrics_row *rows, size_t count, const
     put_counters(to, rows, count);
     put_histogram(to, rows, count);
     put_slack(to, rows, count);
+    put_worker(to, rows, count);
     put_heirs(to, rows, count);
     put_long_waits(to, rows, count);
     if (numbers) {

@@ -21,8 +21,9 @@ struct metrics_row {
     bool knows_leader;
     bool uncounted; /* there are no figures: leave out the metrics that are made from them */
     struct leasehold_statistics figures;
-    int64_t started_s; /* start of this process, in seconds since 1970 */
-    bool outlives;     /* the option outlive is set; the next three are 0 unless this process leads */
+    int64_t started_s;                /* start of this process, in seconds since 1970 */
+    bool has_worker, is_worker_ready; /* `leasehold run` */
+    bool outlives;                    /* the option outlive is set; the next three are 0 unless this process leads */
     unsigned heirs;
     bool is_on_one_machine; /* this process and all its heirs */
     int64_t outlive_ns;     /* how long the work may still go on without the API server */

@@ -268,7 +268,7 @@ static void serve_waiters(struct status_server *p)
 
 static void answer_readyz(struct status_server *p, struct httpd_connection *c, const char *query)
 {
-    (void)query;
+    bool by_worker = query && strcmp(query, "worker") == 0;
     for (size_t i = 0; i < p->group_count; i++) {
         struct leasehold_record record = { .size = sizeof record };
         if (leasehold_group_record(p->groups[i], &record) != 1 && !ignored_lock_awaits_older(p->groups[i])) {
@@ -285,7 +285,7 @@ static void answer_readyz(struct status_server *p, struct httpd_connection *c, c
     }
 
     char why[MESSAGE_MAX], line[MESSAGE_MAX + 1];
-    bool is_ready = p->group_count == 0 || ignored_lock_awaits_older(p->groups[0]) || rollout_is_ready(p->groups[0], why);
+    bool is_ready = p->group_count == 0 || ignored_lock_awaits_older(p->groups[0]) || rollout_is_ready(p->groups[0], by_worker, why);
     snprintf(line, sizeof line, "%s\n", is_ready ? "ok" : why);
     reply_text(c, is_ready ? 200 : 503, line);
 }
@@ -305,6 +305,8 @@ static void answer_metrics(struct status_server *p, struct httpd_connection *c, 
         rows[i].leading = leasehold_group_is_leading(p->groups[i]);
         rows[i].knows_leader = leasehold_group_leader(p->groups[i], leader, sizeof leader) > 0;
         rows[i].started_s = p->started_s;
+        rows[i].has_worker = p->has_worker;
+        rows[i].is_worker_ready = p->is_worker_ready;
         rows[i].figures.size = sizeof rows[i].figures;
         leasehold_group_statistics(p->groups[i], &rows[i].figures);
         if (mutex_lock(p->groups[i]->mutex) == 0) {

@@ -48,6 +48,8 @@ struct status_server {
     int wake_fd; /* wakes the thread: there are new events, the election's loop has run, or the thread has to end */
     int ask_fd;  /* asks the election's loop to run, see status_server_fd() */
 
+    _Atomic bool has_worker, is_worker_ready; /* see status_server_set_worker() */
+
     pthread_mutex_t lock; /* protects the fields below */
     bool ends;
     char complaint[MESSAGE_MAX]; /* about the first request for too much time; "": there was none */

@@ -63,6 +63,12 @@ void status_server_turned(struct status_server *p)
     eventfd_write(p->wake_fd, 1);
 }
 
+void status_server_set_worker(struct status_server *p, bool is_ready)
+{
+    p->is_worker_ready = is_ready;
+    p->has_worker = true;
+}
+
 void status_server_send(struct status_server *p, const char *name, const char *line, size_t size)
 {
     char *text = NULL;

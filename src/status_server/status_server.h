@@ -5,13 +5,15 @@
  * (src/wire/event_line.h).
  *
  *   /livez    200 if the election's loop has run since the request arrived. 503 if it has not run after STATUS_SERVER_PATIENCE_S, or if
- *             requests to the API server fail and a restart would help (service_state/liveness_error.h). If the server is only unreachable,
- * a restart does not help, and the answer stays 200 /readyz   200 if all locks have been read, also on a standby: a rollout that waits for
- * readiness must not wait for leadership. With `run --revision`, the revision must also be proven /leader   200 if this process leads any
- * of its groups, or the one of ?group=NAME; otherwise 503. The body is the leader as JSON. With grants, the client may work for
- * `valid_for_ms`, counted from before its request. ?for=DURATION chooses this time; the answer is 503 if so much cannot be granted, with
- * `error` if the settings are the reason /         {"name": LEADER}, like the leader-elector sidecar of kubernetes/contrib; a grant as that
- * of /leader /events   the present leaders, then every event, as server-sent events /metrics  the text format of Prometheus */
+ *             requests to the API server fail and a restart would help (service_state/liveness_error.h).
+ *   /readyz   200 if all locks have been read, also on a standby: a rollout that waits for readiness must not wait for leadership.
+ *             With `run --revision`, the revision must also be proven. With ?worker, its leader is ready if the worker is.
+ *   /leader   200 if this process leads any of its groups, or the one of ?group=NAME; otherwise 503. The body is the leader as JSON.
+ *             With grants, the client may work for `valid_for_ms`, counted from before its request. ?for=DURATION chooses this time;
+ *             the answer is 503 if so much cannot be granted, with `error` if the settings are the reason.
+ *   /         {"name": LEADER}, like the leader-elector sidecar of kubernetes/contrib; a grant as that of /leader.
+ *   /events   the present leaders, then every event, as server-sent events.
+ *   /metrics  the text format of Prometheus. */
 #ifndef LEASEHOLD_STATUS_SERVER_STATUS_SERVER_H
 #define LEASEHOLD_STATUS_SERVER_STATUS_SERVER_H
 
@@ -46,6 +48,9 @@ struct status_server *status_server_close(struct status_server *p);
  * runs. */
 int status_server_fd(const struct status_server *p);
 void status_server_turned(struct status_server *p);
+
+/* For the metrics of `leasehold run`. */
+void status_server_set_worker(struct status_server *p, bool is_ready);
 
 /* Sends an event to the readers of /events: its name, and its JSON line without a newline, which is copied. Never blocks. */
 void status_server_send(struct status_server *p, const char *name, const char *line, size_t size);

@@ -27,15 +27,15 @@ class Revisions(Workers):
     def log(self, name: str) -> str:
         return (self.folder / f"{name}.log").read_text()
 
-    def readyz(self, name: str) -> str:
+    def get(self, name: str, path: str) -> str:
         port = wait_for(lambda: re.search(r"serving on port (\d+)\D", self.log(name)), lambda: self.log(name))[1]
         with contextlib.closing(http.client.HTTPConnection("127.0.0.1", int(port), timeout=PATIENCE)) as connection:
-            connection.request("GET", "/readyz")
+            connection.request("GET", path)
             answer = connection.getresponse()
             return f"{answer.status} {answer.read().decode()}"
 
-    def answers(self, name: str, pattern: str) -> None:
-        wait_for(lambda: re.match(pattern, self.readyz(name)), lambda: f"{pattern}\n{self.log(name)}")
+    def answers(self, name: str, pattern: str, path: str = "/readyz") -> None:
+        wait_for(lambda: re.match(pattern, self.get(name, path)), lambda: f"{pattern}\n{self.log(name)}")
 
     def test_a_new_revision_takes_over_and_learns_the_stop_time(self) -> None:
         self.start_proven("old")
@@ -52,9 +52,31 @@ class Revisions(Workers):
         self.assertEqual(self.start("bad", *flags, command=("false",)).wait(PATIENCE), 1)
         self.works("old", self.events("bad")[-1]["boottime_ns"])
         self.start("again", *flags, command=("false",))
-        self.answers("again", r"503 revision bad is not proven: trial \d+ has failed")
-        wait_for(lambda: "has failed; the next one" in self.log("again"), "the reason in the log")
+        self.answers("again", r"503 revision bad is not proven: its trial has failed; .* `leasehold transfer g --to again -n default`")
+        wait_for(lambda: "its trial has failed" in self.log("again"), "the reason in the log")
         self.assertIn("Pods of revision bad are not ready", self.leasehold("status", "g").stderr)
+
+    def test_the_leader_is_ready_while_its_worker_is(self) -> None:
+        ready = self.folder / "ready"
+        probe = {"exec": {"command": ["test", "-e", str(ready)]}, "periodSeconds": 1, "failureThreshold": 1, "timeoutSeconds": 60}
+        ready.touch()
+        self.start_proven("a", "--readiness-probe", json.dumps(probe))
+        self.answers("a", '(?s)200 .*\nleasehold_worker_ready{name="g"} 1', "/metrics")
+        ready.unlink()
+        self.answers("a", "503 the worker does not pass", "/readyz?worker")
+        self.answers("a", '(?s)200 .*\nleasehold_worker_ready{name="g"} 0', "/metrics")
+        self.answers("a", "200 ok")
+
+    def test_a_worker_on_trial_serves(self) -> None:
+        self.start("a", "--revision", "a", "--healthy-after", "1h")
+        self.answers("a", "200 ok", "/readyz?worker")
+        self.answers("a", "503 revision a is not proven")
+
+    def test_a_check_that_holds_a_candidate_back_is_named(self) -> None:
+        self.start_proven("old")
+        self.start("bad", "--revision", "bad", "--check", "false", "--check-interval", "200ms", "--check-failures", "1")
+        self.answers("bad", "503 revision bad is not proven: --check fails")
+        wait_for(lambda: "holds this candidate back" in self.log("bad"), "the reason in the log")
 
     @pytest.mark.timed
     def test_an_old_worker_replaces_one_that_is_never_ready(self) -> None:

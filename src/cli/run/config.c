@@ -194,12 +194,14 @@ static bool read_once_every(struct run_config *c, const struct arguments *a, cha
     return true;
 }
 
-/* Returns how long after the beginning of a term the worker must pass its probes. */
-static int64_t startup_ns(const struct run_config *c)
+/* Returns how long after the beginning of a term the worker must pass its probes. With `has_started`: how long after it has passed its
+ * startup probe. */
+static int64_t startup_ns(const struct run_config *c, bool has_started)
 {
-    int64_t ns = vitals_start_limit_ns(c->vitals);
+    int64_t ns = vitals_start_limit_ns(c->vitals, has_started);
+    bool awaits_startup_probe = !has_started && c->vitals[VITAL_STARTUP].action != VITAL_NONE;
     /* The numbers of a readiness probe are not meant as a limit for the start. */
-    if (c->vitals[VITAL_READINESS].action != VITAL_NONE && c->vitals[VITAL_STARTUP].action == VITAL_NONE)
+    if (c->vitals[VITAL_READINESS].action != VITAL_NONE && !awaits_startup_probe)
         ns = time_max(ns, 2 * c->election.lease_duration_ns);
     if (c->check)
         ns = time_max(ns, time_min(c->health.interval_ns, VITALS_START_MAX_NS / CHECK_FAILURES_MAX) * (c->health.failures_max + 1));
@@ -210,7 +212,8 @@ static bool read_revision(struct run_config *c, const struct arguments *a, char 
 {
     const char *revision = a->values[FLAG_REVISION];
     struct rollout_settings *s = &c->rollout;
-    *s = (struct rollout_settings){ .startup_ns = startup_ns(c),
+    *s = (struct rollout_settings){ .startup_ns = startup_ns(c, false),
+                                    .after_startup_ns = startup_ns(c, true),
                                     .healthy_after_ns = HEALTHY_AFTER_NS,
                                     .lease_ns = c->election.lease_duration_ns };
     if (revision && !revisions_name_is_good(revision))

@@ -474,7 +474,13 @@ struct elector_orders elector_on_message(struct elector *x, const struct supervi
 
 static void report_health(struct elector *x)
 {
-    rollout_set_passing(x->elections[0], vitals_pass(&x->vitals) && x->passes_check);
+    struct rollout_worker worker = { .runs = x->vitals.state == VITALS_RUNNING,
+                                     .has_started = vitals_have_started(&x->vitals),
+                                     .is_ready = vitals_are_ready(&x->vitals),
+                                     .passes = vitals_pass(&x->vitals) && x->passes_check,
+                                     .is_held_back = x->is_held_back };
+    for (size_t i = 0; i < x->config->group_count; i++) /* some may have closed while the worker stops */
+        rollout_set_worker(x->elections[i], worker);
 }
 
 static void follow_label(struct elector *x)
@@ -507,7 +513,7 @@ void elector_on_check(struct elector *x, enum health_verdict verdict, bool passe
     if (verdict == HEALTH_SAME)
         return;
 
-    x->hangs = verdict == HEALTH_HANGS;
+    x->hangs = x->is_held_back = verdict == HEALTH_HANGS;
     for (size_t i = 0; i < x->config->group_count; i++)
         leasehold_group_resign(x->elections[i], x->hangs ? LEASEHOLD_FOREVER : 0);
 }

@@ -60,6 +60,7 @@ struct elector {
     bool closes_after_probe; /* the service was stopped because a probe has failed */
     bool passes_check;       /* the last --check of the present worker has succeeded, or there is no --check */
     bool hangs;              /* --check has failed too often, and the worker has not ended yet */
+    bool is_held_back;       /* since then, the candidate does not campaign */
     bool withholds_label;
 
     struct rollout rollout; /* --revision */

@@ -79,6 +79,12 @@ void outputs_on_remarks(const struct outputs *o, unsigned remarks)
         job_log_replaced(&o->elector->job);
 }
 
+void outputs_on_probes(struct outputs *o)
+{
+    if (o->status_server)
+        status_server_set_worker(o->status_server, vitals_are_ready(&o->elector->vitals));
+}
+
 void outputs_on_dispatch(struct outputs *o)
 {
     const struct elector *x = o->elector;

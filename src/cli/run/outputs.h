@@ -25,6 +25,7 @@ void outputs_on_event(struct outputs *o, const leasehold_event *e);
 void outputs_on_remarks(const struct outputs *o, unsigned remarks);
 
 /* Call this after each dispatch of the service, and at outputs_deadline() at the latest. */
+void outputs_on_probes(struct outputs *o);
 void outputs_on_dispatch(struct outputs *o);
 int64_t outputs_deadline(const struct outputs *o);
 

@@ -4,6 +4,7 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -19,6 +20,7 @@
 #include "cli/common/status_file.h"
 #include "cli/common/log.h"
 #include "io/local_lock.h"
+#include "kube/config.h"
 #include "settings/meaning.h"
 #include "supervisor/supervisor.h"
 
@@ -219,6 +221,15 @@ static void prepare_options(struct run *r)
     o->traits.log_request = run_log_request;
 }
 
+/* Returns 0 outside a Pod. The kubelet makes this link once, before it pulls the images. Only the file behind it is replaced later. */
+static int64_t pod_created_us(void)
+{
+    struct stat link;
+    if (lstat(KUBE_SERVICE_ACCOUNT_FOLDER "/namespace", &link) < 0)
+        return 0;
+    return (link.st_mtim.tv_sec * NS_PER_S + link.st_mtim.tv_nsec) / NS_PER_US;
+}
+
 static int run(struct run *r)
 {
     const struct run_config *c = &r->config;
@@ -226,6 +237,7 @@ static int run(struct run *r)
     char path[PATH_MAX];
 
     job_log_outlive(c);
+    r->config.rollout.created_us = pod_created_us();
     r->job = job_begin(c, now_ns(), now_wall_us());
     if (!open_files(r))
         return EXIT_USAGE;

@@ -139,9 +139,14 @@ bool vitals_end_attempt(struct vitals *v, enum vital_kind kind, int64_t now_ns, 
 
 /* ---- queries ---- */
 
+bool vitals_have_started(const struct vitals *v)
+{
+    return v->state == VITALS_RUNNING && v->each[VITAL_STARTUP].passes;
+}
+
 bool vitals_are_ready(const struct vitals *v)
 {
-    return v->state == VITALS_RUNNING && v->each[VITAL_STARTUP].passes && v->each[VITAL_READINESS].passes;
+    return vitals_have_started(v) && v->each[VITAL_READINESS].passes;
 }
 
 bool vitals_pass(const struct vitals *v)
@@ -161,8 +166,8 @@ static int64_t limit_s(const struct vital_spec *s, int64_t from_s)
     return time_min(time_max(from_s, s->delay_s) + attempts * each_s + s->timeout_s, most_s);
 }
 
-int64_t vitals_start_limit_ns(const struct vital_spec specs[VITALS])
+int64_t vitals_start_limit_ns(const struct vital_spec specs[VITALS], bool has_started)
 {
-    int64_t started_s = limit_s(&specs[VITAL_STARTUP], 0);
+    int64_t started_s = has_started ? 0 : limit_s(&specs[VITAL_STARTUP], 0);
     return time_max(limit_s(&specs[VITAL_LIVENESS], started_s), limit_s(&specs[VITAL_READINESS], started_s)) * NS_PER_S;
 }

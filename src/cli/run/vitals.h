@@ -55,12 +55,15 @@ void vitals_begin_attempt(struct vitals *v, enum vital_kind kind, int64_t now_ns
 /* Ignores a result that is not awaited. Returns true if it has reached a threshold. */
 bool vitals_end_attempt(struct vitals *v, enum vital_kind kind, int64_t now_ns, enum vital_result result);
 
-/* True if the worker runs, and Kubernetes would call it started and ready. */
+/* True if the worker runs, and Kubernetes would call it started. */
+bool vitals_have_started(const struct vitals *v);
+/* True if it would also call it ready. */
 bool vitals_are_ready(const struct vitals *v);
 /* True if it is ready, and the last attempt of its liveness probe, if there was one, has not failed. On trial, there must be one. */
 bool vitals_pass(const struct vitals *v);
 
-/* Returns how long after its start a worker may take to pass, by the delays and thresholds of its probes. 0 without probes. */
-int64_t vitals_start_limit_ns(const struct vital_spec specs[VITALS]);
+/* Returns how long after its start a worker may take to pass, by the delays and thresholds of its probes. 0 without probes.
+ * With `has_started`: how long after it has passed its startup probe. */
+int64_t vitals_start_limit_ns(const struct vital_spec specs[VITALS], bool has_started);
 
 #endif

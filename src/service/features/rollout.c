@@ -5,18 +5,24 @@
 #include <string.h>
 
 #include "base/bug.h"
+#include "base/command_text.h"
 #include "balancer/balancer.h"
 #include "service/features/handover.h"
+#include "service/features/notice.h"
 #include "service/group.h"
 #include "service/lock.h"
 #include "wire/handover.h"
+#include "wire/object.h"
+
+#define POD_PAUSE_NS NS_PER_S /* the least time between two reads of our Pod */
 
 struct rollout_group {
     struct rollout_lock lock;
     enum rollout_turn turn;
-    uint64_t requested_token;     /* the last term whose end we have requested for a trial */
-    int64_t stopping_since_ns;    /* 0: no stop is being measured */
-    enum rollout_obstacle logged; /* the last obstacle in the log; only for survey.trial_group */
+    uint64_t requested_token;        /* the last term whose end we have requested for a trial */
+    struct transport_call *pod_call; /* reads our Pod; NULL: none is under way */
+    int64_t stopping_since_ns;       /* 0: no stop is being measured */
+    enum rollout_obstacle logged;    /* the last obstacle in the log; only for survey.trial_group */
 };
 
 /* All locks of a candidate together. */
@@ -24,8 +30,8 @@ struct survey {
     /* All candidates request trials in this group, so only one request wins. It has the highest name, since slot 0 needs two locks. */
     const leasehold_group *trial_group;
     enum rollout_obstacle obstacle;
-    const struct rollout_lock *lock; /* the one with the obstacle */
-    bool has_failed;
+    const leasehold_group *group; /* the one with the obstacle */
+    bool steps_back;
 };
 
 static struct rollout *rollout_of(const leasehold_group *g)
@@ -41,53 +47,86 @@ static bool has_note(const leasehold_group *g)
 static struct survey survey_of(const leasehold_group *any)
 {
     const struct rollout *r = rollout_of(any);
-    struct survey s = { .trial_group = any, .lock = &any->rollout->lock };
+    int64_t now_ns = service_now(any->service).boot_ns;
+    struct survey s = { .trial_group = any, .group = any };
     for (const leasehold_group *g = any->service->groups; g; g = g->next) {
         if (!has_note(g))
             continue;
         const struct rollout_lock *lock = &g->rollout->lock;
-        enum rollout_obstacle obstacle = rollout_obstacle(r, lock);
+        enum rollout_obstacle obstacle = rollout_obstacle(r, lock, now_ns);
         if (obstacle > s.obstacle) {
             s.obstacle = obstacle;
-            s.lock = lock;
+            s.group = g;
         }
         if (strcmp(g->name, s.trial_group->name) > 0)
             s.trial_group = g;
-        s.has_failed |= rollout_failures(&lock->note, &lock->record, r->settings.revision) > 0;
+        s.steps_back |= rollout_steps_back(r, lock);
+    }
+
+    const struct rollout_group *asking = s.trial_group->rollout;
+    bool is_unheard = asking->requested_token && asking->requested_token == asking->lock.record.mark.token && now_ns >= r->requests_from_ns;
+    if (s.obstacle == ROLLOUT_NO_OBSTACLE && is_unheard) {
+        s.obstacle = ROLLOUT_REQUEST_IS_UNHEARD;
+        s.group = s.trial_group;
     }
     return s;
 }
 
 /* ---- why a candidate is not ready ---- */
 
+static void add_transfer(const leasehold_group *g, char command[MESSAGE_MAX])
+{
+    command_text_add(command, "leasehold transfer ", g->name);
+    command_text_add(command, " --to ", g->identity);
+    command_text_add(command, " -n ", g->namespace_);
+    command_text_add(command, " --lock ", g->lock->dialect->shared ? g->lock_kind : "");
+    command_text_add(command, " --lock-name ", strcmp(g->lock_name, g->name) != 0 ? g->lock_name : "");
+}
+
 static void explain(const struct rollout *r, const struct survey *s, char message[MESSAGE_MAX])
 {
-    char deadline[SETTING_DURATION_MAX], back_off[SETTING_DURATION_MAX], healthy[SETTING_DURATION_MAX];
-    setting_duration_text(rollout_deadline_ns(r, &s->lock->note), deadline);
-    setting_duration_text(rollout_back_off_ns(r, s->lock), back_off);
+    const leasehold_group *g = s->group;
+    const struct rollout_lock *lock = &g->rollout->lock;
+    const char *holder = lock->record.holder;
+    char deadline[SETTING_DURATION_MAX], healthy[SETTING_DURATION_MAX], transfer[MESSAGE_MAX] = "";
+    setting_duration_text(rollout_deadline_ns(r) / NS_PER_MS * NS_PER_MS, deadline);
     setting_duration_text(r->settings.healthy_after_ns, healthy);
+    add_transfer(g, transfer);
 
-    const char *holder = s->lock->record.holder;
     size_t used = (size_t)snprintf(message, MESSAGE_MAX, "revision %s is not proven: ", r->settings.revision), size = MESSAGE_MAX - used;
     char *why = message + used;
     switch (s->obstacle) {
     case ROLLOUT_NO_OBSTACLE:
+    case ROLLOUT_POD_IS_UNKNOWN:
     case ROLLOUT_LOCK_IS_FREE:
         snprintf(why, size, "waiting for the lock, to try its worker");
+        break;
+    case ROLLOUT_REQUEST_IS_UNHEARD:
+        snprintf(why, size, "%.80s has not handed over, perhaps because the API server is slow; to begin the trial, run `%.700s`", holder,
+                 transfer);
         break;
     case ROLLOUT_LEADER_IS_FOREIGN:
         snprintf(why, size, "%.80s does not use Leasehold, and cannot hand over; stop it to begin the trial", holder);
         break;
-    case ROLLOUT_BACKS_OFF:
-        snprintf(why, size, "trial %d has failed; the next one begins when %.80s has led for %s",
-                 rollout_failures(&s->lock->note, &s->lock->record, r->settings.revision), holder, back_off);
+    case ROLLOUT_POD_IS_UNFIT:
+        snprintf(why, size, "waiting until the other containers of this Pod have been ready for %s; if they need the worker, run `%.700s`",
+                 healthy, transfer);
+        break;
+    case ROLLOUT_HAS_FAILED:
+        snprintf(why, size, "its trial has failed; roll back, or for another trial delete this Pod or run `%.700s`", transfer);
+        break;
+    case ROLLOUT_IS_HELD_BACK:
+        snprintf(why, size, "--check fails, and holds this candidate back; roll back, or for another trial delete this Pod");
         break;
     case ROLLOUT_OTHER_TRIAL:
-        snprintf(why, size, "waiting for the end of the trial of revision %s", s->lock->note.revision);
+        snprintf(why, size, "waiting for the end of the trial of revision %s", lock->note.revision);
+        break;
+    case ROLLOUT_OWN_REVISION_LEADS:
+        snprintf(why, size, "waiting until the worker of %.80s has been healthy for %s; to try it here instead, run `%.700s`", holder,
+                 healthy, transfer);
         break;
     case ROLLOUT_OWN_TRIAL_IS_OVERDUE:
-        snprintf(why, size, "the worker of %.80s was not healthy within %s; if it starts slowly, allow more time in a startup probe",
-                 holder, deadline);
+        snprintf(why, size, "the worker of %.80s was not healthy in time; if it starts slowly, allow more time in a startup probe", holder);
         break;
     case ROLLOUT_OWN_TRIAL:
         snprintf(why, size, "the worker of %.80s is on trial: within %s, it must run and pass its probes for %s", holder, deadline,
@@ -107,11 +146,13 @@ static void log_obstacle(leasehold_group *g, const struct survey *s)
     *logged = s->obstacle;
 }
 
-bool rollout_is_ready(leasehold_group *g, char message[MESSAGE_MAX])
+bool rollout_is_ready(leasehold_group *g, bool by_worker, char message[MESSAGE_MAX])
 {
     BUG_UNLESS(mutex_lock(g->mutex) == 0);
-    bool is_ready = !g->lacks_proof;
-    if (!is_ready && g->rollout) {
+    bool is_ready = by_worker && g->rollout ? rollout_serves(rollout_of(g), service_now(g->service).boot_ns) : !g->lacks_proof;
+    if (!is_ready && !g->lacks_proof) {
+        snprintf(message, MESSAGE_MAX, "the worker does not pass its startup or readiness probe");
+    } else if (!is_ready && g->rollout) {
         struct survey s = survey_of(g);
         explain(rollout_of(g), &s, message);
     } else if (!is_ready) {
@@ -153,7 +194,7 @@ static void hold_off(leasehold_group *g, int64_t ns, bool is_next)
     group_step(g, &(struct election_event){ .kind = ELECTION_RESIGN, .hold_off_ns = time_max(ns, 1), .is_next = is_next });
 }
 
-static void take_turn(leasehold_group *g, const json_t *object, bool has_failed)
+static void take_turn(leasehold_group *g, const json_t *object, bool steps_back)
 {
     const struct election *e = &g->election;
     const struct rollout_lock *lock = &g->rollout->lock;
@@ -161,7 +202,7 @@ static void take_turn(leasehold_group *g, const json_t *object, bool has_failed)
     enum rollout_turn requested = ROLLOUT_AS_USUAL, turn = ROLLOUT_AS_USUAL;
     if (stands_by) {
         requested = requested_turn(g, object, &lock->record);
-        turn = requested == ROLLOUT_FIRST ? requested : rollout_turn(rollout_of(g), lock, has_failed);
+        turn = requested == ROLLOUT_FIRST ? requested : rollout_turn(rollout_of(g), lock, steps_back);
     }
     bool is_first = turn == ROLLOUT_FIRST, changes_wait = stands_by && (turn || g->rollout->turn);
     g->rollout->turn = turn;
@@ -223,14 +264,58 @@ bool rollout_allows_preemption(const leasehold_group *g)
     return r->is_proven && (!has_revision || strcmp(lock->note.revision, r->settings.revision) == 0);
 }
 
+/* ---- the other containers of our Pod ---- */
+
+static void on_pod(void *user, const struct transport_answer *a)
+{
+    leasehold_group *g = user;
+    json_t *pod = NULL;
+    g->rollout->pod_call = NULL;
+    if (a->outcome != TRANSPORT_ANSWERED)
+        return;
+
+    /* After an error, what was known before holds. The feature notice warns of a Pod that cannot be patched. */
+    if (a->status == 200 && object_parse(a->body, a->body_size, &pod) == 0)
+        rollout_see_others(rollout_of(g), own_pod_others(pod), service_now(g->service).boot_ns);
+    rollout_of(g)->awaits_pod = false;
+    json_decref(pod);
+}
+
+static bool labels_pod(const leasehold_group *g)
+{
+    return g->notice && g->notice->key[0];
+}
+
+/* The Role lets us patch the Pod for its label, but not get it. An empty patch changes nothing, and is answered with the Pod. */
+static void read_pod(leasehold_group *g)
+{
+    static const struct transport_handler handler = { .on_answer = on_pod };
+    struct rollout *r = rollout_of(g);
+    leasehold_time now = service_now(g->service);
+    if (g->rollout->pod_call || now.boot_ns < r->reads_pod_from_ns)
+        return;
+
+    int64_t limit_ns = election_settings_patience_ns(election_settings(&g->election));
+    struct transport_request request = { .method = "PATCH",
+                                         .path = g->notice->path,
+                                         .content_type = "application/merge-patch+json",
+                                         .body = "{}",
+                                         .body_size = 2,
+                                         .limit_ns = limit_ns,
+                                         .priority = TRANSPORT_PRIORITY_OTHER,
+                                         .deadline = time_after(now, limit_ns) };
+    r->awaits_pod = r->awaits_pod || !r->reads_pod_from_ns;
+    r->reads_pod_from_ns = now.boot_ns + POD_PAUSE_NS;
+    service_start(g->service, &request, &handler, g, &g->rollout->pod_call);
+}
+
 /* ---- the worker ---- */
 
-void rollout_set_passing(leasehold_group *g, bool passes)
+void rollout_set_worker(leasehold_group *g, struct rollout_worker worker)
 {
     BUG_UNLESS(mutex_lock(g->mutex) == 0);
-    struct rollout *r = g->rollout ? rollout_of(g) : NULL;
-    if (r && passes != (r->passes_since_ns != 0))
-        r->passes_since_ns = passes ? service_now(g->service).boot_ns : 0;
+    if (g->rollout)
+        rollout_see_worker(rollout_of(g), worker, service_now(g->service).boot_ns);
     mutex_unlock(g->mutex);
 }
 
@@ -240,7 +325,7 @@ static void follow_term(leasehold_group *g, const struct election_update *u, int
         return;
     struct rollout_group *own = g->rollout;
     if (u->started_leading || u->resumed)
-        own->lock.term_began_ns = now_ns;
+        rollout_begin_term(rollout_of(g), now_ns);
 
     if (u->stop_work && !own->stopping_since_ns)
         own->stopping_since_ns = now_ns;
@@ -265,11 +350,11 @@ static void set_stop_timeout(leasehold_group *g)
 static void read_note(leasehold_group *g, const json_t *object, const struct record *record)
 {
     struct rollout_lock *lock = &g->rollout->lock;
-    lock->record = *record;
-    if (revisions_read(g->lock->dialect, object, g->name, &lock->note) < 0)
+    struct revisions note = lock->note;
+    if (revisions_read(g->lock->dialect, object, g->name, &note) < 0)
         lock_warn_group(g->lock, g, "the note \"" REVISIONS_NOTE "\" in the lock is malformed: a leader with --revision replaces it");
 
-    rollout_see(rollout_of(g), lock, election_nonce(&g->election));
+    rollout_see(rollout_of(g), lock, record, &note, election_nonce(&g->election));
     if (rollout_of(g)->is_proven && g->lacks_proof)
         report_proof(g);
 }
@@ -277,15 +362,19 @@ static void read_note(leasehold_group *g, const json_t *object, const struct rec
 static void act(leasehold_group *g, json_t *object, const struct record *record)
 {
     const struct election *e = &g->election;
-    struct survey s = { .has_failed = false };
-    if (!rollout_of(g)->is_proven) {
-        s = survey_of(g);
-        log_obstacle(g, &s);
-    }
+    const struct rollout *r = rollout_of(g);
+    bool may_get_trial = !r->is_proven && (!g->rollout->lock.was_tried || election_state(e) == ELECTION_LEADER);
+    if (labels_pod(g) && (may_get_trial || r->others_fit_at_ns == INT64_MAX))
+        read_pod(g);
 
+    struct survey s = survey_of(g);
+    if (!r->is_proven)
+        log_obstacle(g, &s);
     if (!election_knows_lock(e) || !record_equal(record, election_record(e)))
-        take_turn(g, object, s.has_failed);
-    if (s.trial_group == g && s.obstacle == ROLLOUT_NO_OBSTACLE && can_take_over(g))
+        take_turn(g, object, s.steps_back);
+
+    bool wants_trial = !r->is_proven && (s.obstacle == ROLLOUT_NO_OBSTACLE || s.obstacle == ROLLOUT_REQUEST_IS_UNHEARD);
+    if (wants_trial && s.trial_group == g && can_take_over(g))
         request_trial(g, object);
     if (rollout_holder(&g->rollout->lock.note, record) == ROLLOUT_OVERDUE)
         end_overdue_trial(g, object);
@@ -309,7 +398,7 @@ static int put_note(const leasehold_group *g, json_t *object, const struct elect
         return 0;
     const struct rollout_lock *lock = &g->rollout->lock;
     struct revisions note = lock->note;
-    rollout_write(rollout_of(g), lock, election_nonce(&g->election), write->purpose, service_now(g->service).boot_ns, &note);
+    rollout_write(rollout_of(g), lock, election_nonce(&g->election), write, service_now(g->service).boot_ns, &note);
     return revisions_put(g->lock->dialect, object, g->name, &note);
 }
 
@@ -325,6 +414,8 @@ static int open_group(leasehold_group *g, const leasehold_options *o)
 
 static void close_group(leasehold_group *g)
 {
+    if (g->rollout)
+        service_cancel(g->service, &g->rollout->pod_call);
     free(g->rollout);
     g->rollout = NULL;
 }

@@ -13,8 +13,8 @@ extern const struct feature rollout_feature;
 /* False if a takeover by priority would be a trial out of turn, or would take the lock from another revision. */
 bool rollout_allows_preemption(const leasehold_group *g);
 
-/* Returns true if the candidate has no revision, or a proven one. Otherwise writes the reason. Any thread may call it, with any
- * group of the service. */
-bool rollout_is_ready(leasehold_group *g, char message[MESSAGE_MAX]);
+/* Returns true if the candidate has no revision, or a proven one. With `by_worker`, a leader with a revision is ready if its worker is.
+ * Otherwise writes the reason. Any thread may call it, with any group of the service. */
+bool rollout_is_ready(leasehold_group *g, bool by_worker, char message[MESSAGE_MAX]);
 
 #endif

@@ -3,17 +3,10 @@
 #include <string.h>
 
 enum {
-    /* The first back-off lasts so many lease durations, by default a minute. Each further one is four times as long. */
-    BACK_OFF_LEASES = 4,
-    BACK_OFF_STEPS_MAX = 3,
-    /* Only a startup probe says how long a start may take. So a further trial gets twice the time. */
-    DEADLINE_DOUBLINGS_MAX = 2,
+    US_PER_MS = 1000,
     LEARNED_STARTUP_MAX_MS = 600000, /* the default of progressDeadlineSeconds */
     STOP_RESERVE_MS = 400,           /* as the election adds to the stops that it has measured itself */
 };
-
-/* If a proven leader was not interrupted for so long, the Pods of failed revisions are gone. */
-#define FORGET_TRIALS_NS (NS_PER_S * 3600 * 24)
 
 static int trials_of(const struct revisions *note, const char *revision)
 {
@@ -32,86 +25,203 @@ enum rollout_holder rollout_holder(const struct revisions *note, const struct re
     return note->is_overdue ? ROLLOUT_OVERDUE : ROLLOUT_ON_TRIAL;
 }
 
-int rollout_failures(const struct revisions *note, const struct record *record, const char *revision)
+static bool is_held_by_own_revision(const struct rollout *r, const struct rollout_lock *lock)
 {
-    bool has_trial = record->kind == RECORD_HELD && rollout_holder(note, record) == ROLLOUT_ON_TRIAL;
-    return trials_of(note, revision) - (has_trial && strcmp(note->revision, revision) == 0);
+    bool has_revision = rollout_holder(&lock->note, &lock->record) > ROLLOUT_WITHOUT_REVISION;
+    return has_revision && strcmp(lock->note.revision, r->settings.revision) == 0;
 }
 
-void rollout_see(struct rollout *r, struct rollout_lock *lock, uint64_t nonce)
+/* ---- what a candidate learns ---- */
+
+/* A holder without a time of its own is healthy as of its record. Any other event has happened before the present term. */
+static void complete_times(struct revisions *note, const struct record *record)
 {
-    const struct revision_list *proven = &lock->note.proven;
+    for (struct revision *p = note->proven.items; p < note->proven.items + note->proven.count; p++) {
+        bool holds = rollout_holder(note, record) == ROLLOUT_PROVEN && strcmp(p->name, note->revision) == 0;
+        if (!p->at_ms)
+            p->at_ms = (holds ? record->renew_us : record->acquire_us) / US_PER_MS;
+    }
+    for (struct revision *t = note->tried.items; t < note->tried.items + note->tried.count; t++)
+        if (!t->at_ms)
+            t->at_ms = record->acquire_us / US_PER_MS;
+}
+
+/* Call it before `lock` gets the record and the note. */
+static void notice_events(struct rollout *r, struct rollout_lock *lock, const struct record *record, const struct revisions *note)
+{
+    const char *own = r->settings.revision;
+    if (lock->record.kind == RECORD_ABSENT) /* it is the first record, and may be old */
+        return;
+
+    if (trials_of(note, own) > trials_of(&lock->note, own))
+        lock->was_tried = true;
+
+    bool is_renewed = record->kind == RECORD_HELD && record->renew_us != lock->record.renew_us;
+    bool is_healthy = rollout_holder(note, record) == ROLLOUT_PROVEN && !revisions_find(&note->proven, note->revision)->at_ms;
+    if (!is_renewed || !is_healthy)
+        return;
+
+    bool is_own = strcmp(note->revision, own) == 0;
+    if (is_own)
+        r->is_proven = true;
+    if (trials_of(&lock->note, note->revision) > 0) /* it has just passed its trial */
+        r->is_superseded = r->is_proven && !is_own;
+}
+
+static void compare_times(struct rollout *r, struct rollout_lock *lock)
+{
+    int64_t created_ms = r->settings.created_us / US_PER_MS;
+    const struct revision *proven = revisions_find(&lock->note.proven, r->settings.revision);
+    const struct revision *tried = revisions_find(&lock->note.tried, r->settings.revision);
+    if (proven)
+        r->healthy_at_ms = time_max(r->healthy_at_ms, proven->at_ms);
+    if (created_ms && r->healthy_at_ms >= created_ms)
+        r->is_proven = true;
+    if (tried && tried->at_ms >= created_ms)
+        lock->was_tried = true;
+}
+
+static void learn_durations(struct rollout *r, const struct revision_list *proven)
+{
     const struct revision *own = revisions_find(proven, r->settings.revision);
     if (own) {
-        r->is_proven = true;
         r->stop_ms = (int)time_max(r->stop_ms, own->stop_ms);
         r->start_ms = own->start_ms;
-    } else if (!r->is_proven && proven->count > 0) {
+    } else if (!r->start_ms && proven->count > 0) {
         r->start_ms = proven->items[0].start_ms;
     }
     for (size_t i = proven->count; i-- > 0;)
         if (proven->items[i].stop_ms)
             r->former_stop_ms = proven->items[i].stop_ms;
+}
+
+void rollout_see(struct rollout *r, struct rollout_lock *lock, const struct record *record, const struct revisions *note, uint64_t nonce)
+{
+    notice_events(r, lock, record, note);
+    lock->record = *record;
+    lock->note = *note;
+    complete_times(&lock->note, record);
+    compare_times(r, lock);
+    learn_durations(r, &note->proven);
 
     /* Another trial in between does not show that the older candidates are gone, but one of our revision has looked for them. */
-    enum rollout_holder holder = rollout_holder(&lock->note, &lock->record);
-    bool another_holds = lock->record.kind == RECORD_HELD && !record_is_held_by(&lock->record, nonce);
-    bool has_looked = holder == ROLLOUT_OVERDUE && strcmp(lock->note.revision, r->settings.revision) == 0;
+    enum rollout_holder holder = rollout_holder(note, record);
+    bool another_holds = record->kind == RECORD_HELD && !record_is_held_by(record, nonce);
+    bool has_looked = holder == ROLLOUT_OVERDUE && is_held_by_own_revision(r, lock);
     if (another_holds && holder <= ROLLOUT_WITHOUT_REVISION)
         lock->follows_without_revision = true;
     else if (another_holds && (holder == ROLLOUT_PROVEN || has_looked))
         lock->follows_without_revision = false;
 }
 
+static void follow(int64_t *since_ns, bool holds, int64_t now_ns)
+{
+    if (holds != (*since_ns != 0))
+        *since_ns = holds ? now_ns : 0;
+}
+
+void rollout_see_worker(struct rollout *r, struct rollout_worker worker, int64_t now_ns)
+{
+    r->worker = worker;
+    r->was_ready = worker.runs && (r->was_ready || worker.is_ready);
+    follow(&r->started_since_ns, worker.has_started, now_ns);
+    follow(&r->passes_since_ns, worker.passes, now_ns);
+}
+
+void rollout_see_others(struct rollout *r, struct pod_others others, int64_t now_ns)
+{
+    bool were_ready = !r->awaits_pod && r->others_fit_at_ns != INT64_MAX;
+    bool stay_ready = others.are_ready && others.restarts == r->other_restarts;
+    r->other_restarts = others.restarts;
+    r->awaits_pod = false;
+    if (!others.exist || (were_ready && stay_ready))
+        return;
+
+    r->have_others_failed = r->have_others_failed || were_ready;
+    r->others_fit_at_ns = others.are_ready ? time_sum(now_ns, r->settings.healthy_after_ns) : INT64_MAX;
+}
+
+void rollout_begin_term(struct rollout *r, int64_t now_ns)
+{
+    r->term_began_ns = now_ns;
+    r->have_others_failed = false;
+}
+
 /* ---- standbys ---- */
 
-static int64_t first_deadline_ns(const struct rollout *r)
-{
-    int64_t learned_ns = time_min(INT64_C(2) * r->start_ms, LEARNED_STARTUP_MAX_MS) * NS_PER_MS;
-    int64_t startup_ns = time_max(r->settings.startup_ns, learned_ns);
-    /* The limit keeps its multiples from overflowing. */
-    return time_min(time_sum(startup_ns, r->settings.healthy_after_ns), INT64_MAX >> (2 * BACK_OFF_STEPS_MAX + 1));
-}
-
-int64_t rollout_back_off_ns(const struct rollout *r, const struct rollout_lock *lock)
-{
-    /* The old worker may need as long to start as the new one. */
-    int64_t first_ns = time_max(BACK_OFF_LEASES * r->settings.lease_ns, 2 * first_deadline_ns(r));
-    int trials = trials_of(&lock->note, r->settings.revision);
-    return trials > 0 ? first_ns * (INT64_C(1) << 2 * time_min(trials - 1, BACK_OFF_STEPS_MAX)) : 0;
-}
-
-enum rollout_obstacle rollout_obstacle(const struct rollout *r, const struct rollout_lock *lock)
+enum rollout_obstacle rollout_obstacle(const struct rollout *r, const struct rollout_lock *lock, int64_t now_ns)
 {
     enum rollout_holder holder = rollout_holder(&lock->note, &lock->record);
-    bool is_own = strcmp(lock->note.revision, r->settings.revision) == 0;
-    if (lock->record.kind != RECORD_HELD)
+    bool is_own = is_held_by_own_revision(r, lock), is_held = lock->record.kind == RECORD_HELD;
+    if (is_held && holder == ROLLOUT_ON_TRIAL)
+        return is_own ? ROLLOUT_OWN_TRIAL : ROLLOUT_OTHER_TRIAL;
+    if (is_held && is_own)
+        return holder == ROLLOUT_OVERDUE ? ROLLOUT_OWN_TRIAL_IS_OVERDUE : ROLLOUT_OWN_REVISION_LEADS;
+
+    if (r->worker.is_held_back)
+        return ROLLOUT_IS_HELD_BACK;
+    if (!is_held)
         return ROLLOUT_LOCK_IS_FREE;
     if (holder == ROLLOUT_FOREIGN)
         return ROLLOUT_LEADER_IS_FOREIGN;
-    if (holder == ROLLOUT_ON_TRIAL)
-        return is_own ? ROLLOUT_OWN_TRIAL : ROLLOUT_OTHER_TRIAL;
-    if (holder == ROLLOUT_OVERDUE && is_own)
-        return ROLLOUT_OWN_TRIAL_IS_OVERDUE;
-
-    int64_t led_us = time_max(lock->record.renew_us - lock->record.acquire_us, 0);
-    return led_us < rollout_back_off_ns(r, lock) / NS_PER_US ? ROLLOUT_BACKS_OFF : ROLLOUT_NO_OBSTACLE;
+    if (lock->was_tried)
+        return ROLLOUT_HAS_FAILED;
+    if (r->awaits_pod)
+        return ROLLOUT_POD_IS_UNKNOWN;
+    return now_ns < r->others_fit_at_ns ? ROLLOUT_POD_IS_UNFIT : ROLLOUT_NO_OBSTACLE;
 }
 
-enum rollout_turn rollout_turn(const struct rollout *r, const struct rollout_lock *lock, bool has_failed)
+bool rollout_steps_back(const struct rollout *r, const struct rollout_lock *lock)
 {
+    enum rollout_holder holder = rollout_holder(&lock->note, &lock->record);
+    bool is_own = is_held_by_own_revision(r, lock);
+    if (!r->is_proven) {
+        bool trial_runs = lock->record.kind == RECORD_HELD && holder == ROLLOUT_ON_TRIAL && is_own;
+        return lock->was_tried && !trial_runs;
+    }
+
+    const struct revision *tried = revisions_find(&lock->note.tried, r->settings.revision);
+    bool is_in_doubt = tried && tried->at_ms > r->healthy_at_ms;
+    bool another_revision_leads = holder == ROLLOUT_PROVEN && !is_own;
+    return is_in_doubt || (r->is_superseded && another_revision_leads);
+}
+
+enum rollout_turn rollout_turn(const struct rollout *r, const struct rollout_lock *lock, bool steps_back)
+{
+    if (steps_back || r->others_fit_at_ns == INT64_MAX)
+        return ROLLOUT_LAST;
+
     /* If this lock becomes free, the trial that runs with it has failed, too. */
     if (!r->is_proven)
-        return has_failed || trials_of(&lock->note, r->settings.revision) > 0 ? ROLLOUT_LAST : ROLLOUT_AS_USUAL;
+        return lock->was_tried ? ROLLOUT_LAST : ROLLOUT_AS_USUAL;
     return rollout_holder(&lock->note, &lock->record) >= ROLLOUT_ON_TRIAL ? ROLLOUT_FIRST : ROLLOUT_AS_USUAL;
 }
 
 /* ---- the holder ---- */
 
-int64_t rollout_deadline_ns(const struct rollout *r, const struct revisions *note)
+int64_t rollout_deadline_ns(const struct rollout *r)
 {
-    int64_t earlier = time_max(trials_of(note, r->settings.revision) - 1, 0);
-    return first_deadline_ns(r) * (INT64_C(1) << time_min(earlier, DEADLINE_DOUBLINGS_MAX));
+    int64_t startup_ns = r->settings.startup_ns;
+    if (r->started_since_ns) /* the unused time of the startup probe lapses */
+        startup_ns = time_min(startup_ns, r->started_since_ns - r->term_began_ns + r->settings.after_startup_ns);
+
+    int64_t learned_ns = time_min(INT64_C(2) * r->start_ms, LEARNED_STARTUP_MAX_MS) * NS_PER_MS;
+    return time_sum(time_max(startup_ns, learned_ns), r->settings.healthy_after_ns);
+}
+
+static bool is_late(const struct rollout *r, int64_t now_ns)
+{
+    return now_ns - r->term_began_ns >= rollout_deadline_ns(r);
+}
+
+bool rollout_serves(const struct rollout *r, int64_t now_ns)
+{
+    if (!r->is_proven)
+        return r->worker.passes;
+
+    /* While its worker starts, the missing label keeps requests away. An unready Pod would be the first that a rollout deletes. */
+    bool starts = !r->was_ready && !is_late(r, now_ns);
+    return !r->worker.runs || r->worker.is_ready || starts;
 }
 
 static void drop(struct revision_list *list, const char *name)
@@ -131,32 +241,49 @@ static void put_first(struct revision_list *list, const struct revision *revisio
     list->count += list->count < REVISIONS_MAX;
 }
 
-void rollout_write(const struct rollout *r, const struct rollout_lock *lock, uint64_t nonce, enum election_purpose purpose, int64_t now_ns,
-                   struct revisions *note)
+static bool is_healthy(const struct rollout *r, int64_t now_ns)
 {
-    struct revision own = { .stop_ms = 0 };
+    bool has_passed = r->passes_since_ns && now_ns - r->passes_since_ns >= r->settings.healthy_after_ns;
+    return has_passed && (r->is_proven || now_ns >= r->others_fit_at_ns);
+}
+
+static void write_proof(const struct rollout *r, struct revision own, int64_t now_ns, struct revisions *note)
+{
+    int64_t start_ms = time_max(r->passes_since_ns - r->term_began_ns, 0) / NS_PER_MS;
+    own.start_ms = r->is_proven ? r->start_ms : (int)time_min(start_ms, REVISIONS_NUMBER_MAX);
+    own.stop_ms = r->stop_ms;
+    if (is_healthy(r, now_ns))
+        drop(&note->tried, own.name);
+    else
+        own.at_ms = time_max(r->healthy_at_ms, 1);
+    put_first(&note->proven, &own);
+}
+
+void rollout_write(const struct rollout *r, const struct rollout_lock *lock, uint64_t nonce, const struct election_write *write,
+                   int64_t now_ns, struct revisions *note)
+{
+    struct revision own = { .at_ms = 0 };
     memcpy(own.name, r->settings.revision, sizeof own.name);
     memcpy(note->revision, own.name, sizeof own.name);
     note->nonce = nonce;
     note->is_overdue = false;
-
-    bool is_healthy = r->passes_since_ns && now_ns - r->passes_since_ns >= r->settings.healthy_after_ns;
-    if (r->is_proven || is_healthy) {
-        int64_t start_ms = time_max(r->passes_since_ns - lock->term_began_ns, 0) / NS_PER_MS;
-        own.start_ms = r->is_proven ? r->start_ms : (int)time_min(start_ms, REVISIONS_NUMBER_MAX);
-        own.stop_ms = r->stop_ms;
-        put_first(&note->proven, &own);
-        drop(&note->tried, own.name);
-        if (purpose == ELECTION_RENEW && now_ns - lock->term_began_ns >= FORGET_TRIALS_NS)
-            note->tried.count = 0;
+    if (r->is_proven || is_healthy(r, now_ns)) {
+        write_proof(r, own, now_ns, note);
         return;
     }
 
-    /* If the record is still ours, an outage has ended the term. That is no failure of the revision. */
-    bool begins_trial = purpose == ELECTION_ACQUIRE && !record_is_held_by(&lock->record, nonce);
-    own.trials = trials_of(note, own.name) + begins_trial;
+    /* If the record is still ours, an outage has ended the term. That is no further trial. */
+    const struct revision *tried = revisions_find(&note->tried, own.name);
+    if (tried)
+        own = *tried;
+    bool begins_trial = write->purpose == ELECTION_ACQUIRE && !record_is_held_by(&lock->record, nonce);
+    if (begins_trial || !tried) {
+        own.trials++;
+        own.at_ms = write->record.renew_us / US_PER_MS;
+    }
     put_first(&note->tried, &own);
-    note->is_overdue = purpose == ELECTION_RENEW && now_ns - lock->term_began_ns >= rollout_deadline_ns(r, note);
+    drop(&note->proven, own.name); /* after a rollback, the other candidates must see a trial, too */
+    note->is_overdue = write->purpose == ELECTION_RENEW && (r->have_others_failed || is_late(r, now_ns));
 }
 
 /* ---- the time to stop ---- */

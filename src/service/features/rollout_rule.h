@@ -5,32 +5,60 @@
  *      +------- the term ends ---------+     +-- the deadline --> overdue ------+
  *      +------- the term ends, as a proven standby requests ---------+
  *
- * Only the holder writes the note (wire/revisions.h), together with its record. A trial is counted when it begins, and the back-off is
- * measured by the timestamps of the next leader. So a candidate that crashes needs no memory, and no two clocks are compared.
+ * For a Pod, only what has happened since its creation counts. A healthy worker of its revision makes it proven, for good. A trial of its
+ * revision keeps it from requesting one. Only the holder writes the note (wire/revisions.h), together with its record. A candidate compares
+ * the times in it with its Pod's, so a container that restarts needs no memory. What a candidate sees happen counts without any clock.
  *
  * Here: who requests a handover, who goes first at a free lock, and what the note says. Not here: who may lead (src/election). */
 #ifndef LEASEHOLD_SERVICE_FEATURES_ROLLOUT_RULE_H
 #define LEASEHOLD_SERVICE_FEATURES_ROLLOUT_RULE_H
 
 #include "election/election.h"
+#include "wire/own_pod.h"
 #include "wire/revisions.h"
 
 struct rollout_settings {
     char revision[REVISIONS_NAME_MAX + 1];
+    int64_t created_us;       /* of the Pod, as Unix time; 0: not known, so that no earlier proof counts, but each earlier trial */
     int64_t startup_ns;       /* how long the worker may take to pass its probes */
+    int64_t after_startup_ns; /* how long at most once it has passed its startup probe */
     int64_t healthy_after_ns; /* how long it must pass them */
     int64_t lease_ns;
 };
 
-/* One candidate, for all its groups. It has one worker at a time. Times are CLOCK_BOOTTIME. */
+/* Each of the first four implies those before it. */
+struct rollout_worker {
+    bool runs;
+    bool has_started;  /* by its startup probe, if it has one */
+    bool is_ready;     /* by its readiness probe */
+    bool passes;       /* all probes, and --check */
+    bool is_held_back; /* --check has failed, and keeps the candidate from campaigning */
+};
+
+/* One candidate, for all its groups. It has one worker at a time. Times in nanoseconds are CLOCK_BOOTTIME. */
 struct rollout {
     struct rollout_settings settings;
     int64_t requests_from_ns; /* it requests no trial before this time */
-    int64_t passes_since_ns;  /* the worker runs and passes its probes; 0: it does not */
-    bool is_proven;           /* a lock has said so; it is never reset */
-    int stop_ms;              /* the longest stop of this revision; 0: not known */
-    int former_stop_ms;       /* the same for the revision before */
-    int start_ms;             /* the start of this revision in its trial; until it is proven, that of the revision before */
+
+    struct rollout_worker worker;
+    int64_t term_began_ns;    /* of the last term, with any lock */
+    int64_t started_since_ns; /* worker.has_started; 0: it is false */
+    int64_t passes_since_ns;  /* worker.passes; 0: it is false */
+    bool was_ready;           /* the present worker */
+
+    /* The other containers of its Pod. A Service reaches the worker only while they are ready. */
+    bool awaits_pod;           /* they matter, and are not known yet */
+    int64_t others_fit_at_ns;  /* they will have been ready for long enough; 0: there are none; INT64_MAX: one is not ready */
+    int64_t reads_pod_from_ns; /* the next read; 0: there was none */
+    int64_t other_restarts;    /* their sum */
+    bool have_others_failed;   /* in the present term */
+
+    bool is_proven;        /* it is never reset */
+    bool is_superseded;    /* since our proof, another revision was the last to pass a trial */
+    int64_t healthy_at_ms; /* the last time of this revision's proof in a note */
+    int stop_ms;           /* the longest stop of this revision; 0: not known */
+    int former_stop_ms;    /* the same for the revision before */
+    int start_ms;          /* the start of this revision in its last trial, or else that of the revision before */
 };
 
 enum rollout_holder {
@@ -44,18 +72,23 @@ enum rollout_holder {
 /* What a candidate knows about one lock. */
 struct rollout_lock {
     struct record record;
-    struct revisions note;         /* the last one that could be read, so it outlasts a deletion of the lock */
-    int64_t term_began_ns;         /* our last term */
+    struct revisions note;         /* the last one that could be read, so it outlasts a deletion of the lock; each entry has its time */
+    bool was_tried;                /* a trial of our revision has begun since the creation of our Pod */
     bool follows_without_revision; /* the last other holder had no revision, and we have not returned the lock to it yet */
 };
 
 /* Why an unproven candidate requests no trial. With several locks, the highest value counts. */
 enum rollout_obstacle {
     ROLLOUT_NO_OBSTACLE = 0,
+    ROLLOUT_POD_IS_UNKNOWN,
     ROLLOUT_LOCK_IS_FREE,
+    ROLLOUT_REQUEST_IS_UNHEARD, /* for a lease duration; the candidate repeats it */
     ROLLOUT_LEADER_IS_FOREIGN,
-    ROLLOUT_BACKS_OFF,
+    ROLLOUT_POD_IS_UNFIT,
+    ROLLOUT_HAS_FAILED,
+    ROLLOUT_IS_HELD_BACK,
     ROLLOUT_OTHER_TRIAL,
+    ROLLOUT_OWN_REVISION_LEADS,
     ROLLOUT_OWN_TRIAL_IS_OVERDUE,
     ROLLOUT_OWN_TRIAL,
 };
@@ -66,26 +99,30 @@ enum rollout_turn { ROLLOUT_AS_USUAL = 0, ROLLOUT_FIRST, ROLLOUT_LAST };
 /* Describes the holder of a record, or the one that has released it. */
 enum rollout_holder rollout_holder(const struct revisions *note, const struct record *record);
 
-/* Returns how many trials of a revision have ended or are overdue. */
-int rollout_failures(const struct revisions *note, const struct record *record, const char *revision);
+/* Learns from a record and its note, which were just received. `nonce` is that of our election. */
+void rollout_see(struct rollout *r, struct rollout_lock *lock, const struct record *record, const struct revisions *note, uint64_t nonce);
 
-/* Learns from the record and the note in `lock`, which were just received. `nonce` is that of our election. */
-void rollout_see(struct rollout *r, struct rollout_lock *lock, uint64_t nonce);
+void rollout_see_worker(struct rollout *r, struct rollout_worker worker, int64_t now_ns);
+void rollout_see_others(struct rollout *r, struct pod_others others, int64_t now_ns);
+void rollout_begin_term(struct rollout *r, int64_t now_ns);
 
-enum rollout_obstacle rollout_obstacle(const struct rollout *r, const struct rollout_lock *lock);
+enum rollout_obstacle rollout_obstacle(const struct rollout *r, const struct rollout_lock *lock, int64_t now_ns);
 
-/* Returns how long the present leader may lead before the next trial of our revision. */
-int64_t rollout_back_off_ns(const struct rollout *r, const struct rollout_lock *lock);
+/* True if this lock shows that our revision has failed, or is being replaced. */
+bool rollout_steps_back(const struct rollout *r, const struct rollout_lock *lock);
 
-/* Returns how long the present trial of our revision may take. */
-int64_t rollout_deadline_ns(const struct rollout *r, const struct revisions *note);
+/* `steps_back`: by any lock. */
+enum rollout_turn rollout_turn(const struct rollout *r, const struct rollout_lock *lock, bool steps_back);
 
-/* `has_failed`: a trial of our revision has failed, with any lock. */
-enum rollout_turn rollout_turn(const struct rollout *r, const struct rollout_lock *lock, bool has_failed);
+/* Returns how long after the beginning of its term our worker must be healthy. */
+int64_t rollout_deadline_ns(const struct rollout *r);
+
+/* The answer of /readyz?worker. */
+bool rollout_serves(const struct rollout *r, int64_t now_ns);
 
 /* Changes `note` for a write of the election with this nonce. */
-void rollout_write(const struct rollout *r, const struct rollout_lock *lock, uint64_t nonce, enum election_purpose purpose, int64_t now_ns,
-                   struct revisions *note);
+void rollout_write(const struct rollout *r, const struct rollout_lock *lock, uint64_t nonce, const struct election_write *write,
+                   int64_t now_ns, struct revisions *note);
 
 /* The worker has needed this long to stop. */
 void rollout_stopped(struct rollout *r, int64_t ns);

@@ -25,8 +25,8 @@ void once_every_job_ended(leasehold_group *g, struct once_every *t, enum once_ev
 
 /* ---- --revision ---- */
 
-/* Reports whether the worker runs and passes its probes. `g` is any group of the service. */
-void rollout_set_passing(leasehold_group *g, bool passes);
+/* Reports the state of the worker. It is ignored if `g` has finished. */
+void rollout_set_worker(leasehold_group *g, struct rollout_worker worker);
 
 /* ---- --label-pod ---- */
 

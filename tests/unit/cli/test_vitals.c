@@ -204,7 +204,7 @@ static void expect_limit(struct trace t, int64_t limit_ns)
 {
     struct vital_spec specs[VITALS];
     read_all(t.json, specs);
-    assert_int_equal(vitals_start_limit_ns(specs), limit_ns);
+    assert_int_equal(vitals_start_limit_ns(specs, false), limit_ns);
     free_all(specs);
 }
 

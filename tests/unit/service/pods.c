@@ -50,6 +50,7 @@ static void start_container(struct pods *p, struct pod *pod)
 
     copy_configure(&p->stage, pod->copy, pod->name, words);
     pod->copy->line.config.rollout.startup_ns = PODS_STARTUP_MS * NS_PER_MS;
+    pod->copy->line.config.rollout.created_us = pod->created_us;
     pod->copy->machine = pod->machine;
     copy_launch(pod->copy);
     pod->has_container = true;
@@ -128,7 +129,8 @@ static void follow_pod(struct pods *p, struct pod *pod)
 static bool is_ready(const struct pod *pod)
 {
     char why[MESSAGE_MAX];
-    return pod->has_container && !pod->is_deleted && pod->copy->elector.service && rollout_is_ready(pod->copy->elector.elections[0], why);
+    return pod->has_container && !pod->is_deleted && pod->copy->elector.service &&
+           rollout_is_ready(pod->copy->elector.elections[0], false, why);
 }
 
 static void check(struct pods *p)
@@ -175,6 +177,9 @@ void pods_add(struct pods *p, struct version *v, int count)
             continue;
         *pod = (struct pod){ .version = v, .copy = &p->stage.copies[pod - p->all], .starts_at_ms = p->stage.now_ms + pods_random(p, 2000) };
         snprintf(pod->name, sizeof pod->name, "%c-%.3s-%u", 'a' + pods_random(p, 26), v->revision ? v->revision : "x", p->created++ % 1000);
+        struct world *w = host_enter(p->server);
+        pod->created_us = w->wall_ns / NS_PER_US;
+        host_leave(w);
         pod->machine = (uint64_t)pod->name[0] % 2;
         leasehold_testing_put_pod(p->server, pod->name, "app=g", true);
         count--;

@@ -24,7 +24,7 @@ struct pod {
     leasehold_group *works_for;
     char name[16];
     uint64_t machine;
-    int64_t starts_at_ms;
+    int64_t created_us, starts_at_ms;
     int restarts, counted_starts;
     bool has_container, is_deleted;
 };

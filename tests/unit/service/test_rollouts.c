@@ -41,7 +41,7 @@ static void a_rollout_costs_one_startup(struct pods *p)
         EXPECT(p, next.starts == 1 && old.starts == 0 && p->longest_idle_ms <= AT_ONCE_MS);
 }
 
-static void fail_twice(struct pods *p, enum flaw flaw)
+static void fail_once(struct pods *p, enum flaw flaw)
 {
     next.flaw = flaw;
     next.ends_after_ms = 2 * S * pods_random(p, 3);
@@ -49,7 +49,7 @@ static void fail_twice(struct pods *p, enum flaw flaw)
     EXPECT(p, !pods_roll(p, &next, REPLICAS, REPLICAS, 55 * S));
     EXPECT(p, next.starts == 1 && old.starts == 1);
     pods_run(p, 120 * S);
-    EXPECT(p, next.starts == 2 && old.starts == 2 && p->most_trials <= 1);
+    EXPECT(p, next.starts == 1 && old.starts == 1 && p->most_trials <= 1);
     EXPECT(p, pods_ready(p, &old) == REPLICAS && pods_working(p, &old) == p->group_count);
     EXPECT(p, p->longest_idle_ms <= (flaw == KILLS_ITS_NODE ? 20 * S : AT_ONCE_MS));
 
@@ -60,29 +60,35 @@ static void fail_twice(struct pods *p, enum flaw flaw)
 
 static void a_worker_exits(struct pods *p)
 {
-    fail_twice(p, EXITS);
+    fail_once(p, EXITS);
 }
 
 static void a_worker_is_killed(struct pods *p)
 {
-    fail_twice(p, IS_KILLED);
+    fail_once(p, IS_KILLED);
 }
 
 static void a_worker_is_never_ready(struct pods *p)
 {
-    fail_twice(p, NEVER_READY);
+    fail_once(p, NEVER_READY);
 }
 
 static void a_trial_ends_without_a_release(struct pods *p)
 {
-    fail_twice(p, KILLS_ITS_NODE);
+    fail_once(p, KILLS_ITS_NODE);
 }
 
-static void a_slow_starter_gets_more_time(struct pods *p)
+static void a_new_pod_gets_another_trial(struct pods *p)
 {
-    next.ready_after_ms = TRIAL_MS + 10 * S;
+    next.flaw = NEVER_READY;
     install(p);
-    EXPECT(p, pods_roll(p, &next, REPLICAS, 1, 180 * S));
+    EXPECT(p, !pods_roll(p, &next, REPLICAS, 1, 60 * S) && next.starts == 1);
+
+    next.flaw = NO_FLAW;
+    for (int i = 0; i < PODS_MAX; i++)
+        if (p->all[i].version == &next)
+            pods_delete(&p->all[i]);
+    EXPECT(p, pods_roll(p, &next, REPLICAS, 1, 60 * S));
 }
 
 static void the_start_time_is_inherited(struct pods *p)
@@ -148,28 +154,47 @@ static void priorities_do_not_cross_revisions(struct pods *p)
     EXPECT(p, next.starts == 1 && old.starts == 1 && pods_working(p, &fix) == 1 && p->longest_idle_ms <= AT_ONCE_MS);
 }
 
-static void a_rollback_needs_a_trial_only_if_it_is_forgotten(struct pods *p)
+static void a_rollback_needs_a_trial(struct pods *p)
 {
-    static struct version later[REVISIONS_MAX] = { { .revision = "1" }, { .revision = "2" }, { .revision = "3" }, { .revision = "4" } };
     install(p);
-    for (int i = 0; i < REVISIONS_MAX; i++)
-        EXPECT(p, pods_roll(p, &later[i], REPLICAS, REPLICAS, 60 * S));
+    EXPECT(p, pods_roll(p, &next, REPLICAS, REPLICAS, 60 * S));
     pods_run(p, 10 * S);
 
-    later[0].starts = 0;
-    pods_add(p, &later[0], 1);
-    pods_add(p, &old, 1);
-    pods_run(p, 3 * S);
-    EXPECT(p, pods_ready(p, &later[0]) == 1 && later[0].starts == 0 && pods_ready(p, &old) == 0);
+    old.flaw = NEVER_READY;
+    old.starts = 0;
+    EXPECT(p, !pods_roll(p, &old, REPLICAS, 1, 90 * S));
+    EXPECT(p, old.starts == 1 && pods_ready(p, &next) == REPLICAS && pods_working(p, &next) == p->group_count);
+}
+
+static void a_reinstall_needs_a_healthy_worker(struct pods *p)
+{
+    install(p);
+    for (int i = 0; i < REPLICAS; i++)
+        pods_delete(&p->all[i]);
+    pods_run(p, 5 * S);
+
+    old.flaw = NEVER_READY;
+    EXPECT(p, !pods_roll(p, &old, REPLICAS, 0, 60 * S));
+    old.flaw = NO_FLAW;
+    EXPECT(p, pods_roll(p, &old, REPLICAS, 0, 20 * S));
+}
+
+static void the_old_version_does_not_return(struct pods *p)
+{
+    p->group_count = 1;
+    install(p);
+    pods_add(p, &next, 2);
+    pods_run(p, 20 * S);
+    pods_delete(pods_leader(p));
     pods_run(p, 10 * S);
-    EXPECT(p, pods_ready(p, &old) == 1 && pods_ready(p, &later[0]) == 1);
+    EXPECT(p, old.starts == 0 && next.starts == 2 && p->longest_idle_ms <= AT_ONCE_MS);
 }
 
 static void candidates_without_a_revision_lead_again(struct pods *p)
 {
     p->group_count = 1;
     old.revision = NULL;
-    fail_twice(p, (enum flaw)(EXITS + p->seed % (FLAWS - EXITS)));
+    fail_once(p, (enum flaw)(EXITS + p->seed % (FLAWS - EXITS)));
 }
 
 static void the_proof_outlasts_the_note(struct pods *p)
@@ -246,24 +271,36 @@ static void the_stop_timeout_has_bounds(void **state)
     assert_int_equal(rollout_stop_timeout_ns(&r, &s), 4 * NS_PER_S);
 }
 
-static void trials_have_limits(void **state)
+static void the_deadline_follows_the_start(void **state)
 {
-    struct rollout r = { .settings = { .revision = "bad", .healthy_after_ns = 5 * NS_PER_S, .lease_ns = 15 * NS_PER_S } };
-    struct rollout_lock lock = { .note.tried = { .items = { { .name = "bad", .trials = REVISIONS_NUMBER_MAX } }, .count = 1 } };
-    const struct rollout proven = { .settings.revision = "good", .is_proven = true };
-    const int64_t day_ns = NS_PER_S * 3600 * 24;
+    struct rollout r = { .settings = {
+                             .startup_ns = 300 * NS_PER_S, .after_startup_ns = 30 * NS_PER_S, .healthy_after_ns = 5 * NS_PER_S } };
     (void)state;
-    assert_int_equal(rollout_back_off_ns(&r, &lock), NS_PER_S * 60 * 64);
-    assert_int_equal(rollout_deadline_ns(&r, &lock.note), 20 * NS_PER_S);
-    r.start_ms = REVISIONS_NUMBER_MAX;
-    assert_int_equal(rollout_deadline_ns(&r, &lock.note), NS_PER_S * 4 * 605);
-    r.settings.healthy_after_ns = INT64_MAX;
-    assert_true(rollout_back_off_ns(&r, &lock) > day_ns);
+    rollout_begin_term(&r, 1000 * NS_PER_S);
+    assert_int_equal(rollout_deadline_ns(&r), 305 * NS_PER_S);
+    rollout_see_worker(&r, (struct rollout_worker){ .runs = true, .has_started = true }, 1002 * NS_PER_S);
+    assert_int_equal(rollout_deadline_ns(&r), 37 * NS_PER_S);
 
-    rollout_write(&proven, &lock, 1, ELECTION_RENEW, day_ns - 1, &lock.note);
-    assert_int_equal(lock.note.tried.count, 1);
-    rollout_write(&proven, &lock, 1, ELECTION_RENEW, day_ns, &lock.note);
-    assert_int_equal(lock.note.tried.count, 0);
+    r.start_ms = REVISIONS_NUMBER_MAX;
+    assert_int_equal(rollout_deadline_ns(&r), 605 * NS_PER_S);
+    r.settings.healthy_after_ns = INT64_MAX;
+    assert_int_equal(rollout_deadline_ns(&r), INT64_MAX);
+}
+
+static void a_proven_pod_is_ready_while_its_worker_starts(void **state)
+{
+    struct rollout r = { .settings.startup_ns = 30 * NS_PER_S, .is_proven = true };
+    (void)state;
+    assert_true(rollout_serves(&r, NS_PER_S));
+    rollout_begin_term(&r, NS_PER_S);
+    rollout_see_worker(&r, (struct rollout_worker){ .runs = true }, NS_PER_S);
+    assert_true(rollout_serves(&r, 30 * NS_PER_S));
+    assert_false(rollout_serves(&r, 31 * NS_PER_S));
+
+    rollout_see_worker(&r, (struct rollout_worker){ .runs = true, .is_ready = true }, 2 * NS_PER_S);
+    assert_true(rollout_serves(&r, 31 * NS_PER_S));
+    rollout_see_worker(&r, (struct rollout_worker){ .runs = true }, 3 * NS_PER_S);
+    assert_false(rollout_serves(&r, 3 * NS_PER_S));
 }
 
 struct scenario {
@@ -299,19 +336,22 @@ int main(void)
         SCENARIO(a_worker_is_killed),
         SCENARIO(a_worker_is_never_ready),
         SCENARIO(a_trial_ends_without_a_release),
-        SCENARIO(a_slow_starter_gets_more_time),
+        SCENARIO(a_new_pod_gets_another_trial),
         SCENARIO(the_start_time_is_inherited),
         SCENARIO(a_lone_revision_is_never_stopped),
         SCENARIO(a_fix_replaces_a_broken_first_install),
         SCENARIO(two_revisions_are_tried_in_turn),
         SCENARIO(a_broken_revision_returns_a_free_lock),
         SCENARIO(priorities_do_not_cross_revisions),
-        SCENARIO(a_rollback_needs_a_trial_only_if_it_is_forgotten),
+        SCENARIO(a_rollback_needs_a_trial),
+        SCENARIO(a_reinstall_needs_a_healthy_worker),
+        SCENARIO(the_old_version_does_not_return),
         SCENARIO(candidates_without_a_revision_lead_again),
         SCENARIO(the_proof_outlasts_the_note),
         SCENARIO(containers_restart_in_an_outage),
         SCENARIO(the_stop_time_is_inherited),
-        cmocka_unit_test(trials_have_limits),
+        cmocka_unit_test(the_deadline_follows_the_start),
+        cmocka_unit_test(a_proven_pod_is_ready_while_its_worker_starts),
         cmocka_unit_test(the_stop_timeout_has_bounds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
