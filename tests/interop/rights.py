@@ -190,7 +190,8 @@ class OwnPod(Stage):
         server = world.server
         body = {"metadata": {"name": pod, "labels": labels}, "spec": {"serviceAccountName": account, "containers": [{"name": "c", "image": "c"}]}}
         uid = server.request("POST", PODS, body)["metadata"]["uid"]
-        server.tokens[pod] = server.kubectl("create", "token", account, "--bound-object-kind=Pod", f"--bound-object-name={pod}", f"--bound-object-uid={uid}").strip()
+        bound = "--bound-object-kind=Pod", f"--bound-object-name={pod}", f"--bound-object-uid={uid}"
+        server.tokens[pod] = server.kubectl("create", "token", account, *bound).strip()
         server.write_kubeconfig(pod, token=server.tokens[pod])
 
     def allows(self, user, pod, patch):
