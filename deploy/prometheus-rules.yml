@@ -27,6 +27,16 @@ groups:
     annotations:
       summary: "{{ $value }} processes lead {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }}"
       description: "Each says that it holds the lock: do they use the same kind of lock, of the same name, on the same API server? `leasehold doctor{{ with $labels.namespace }} -n {{ . }}{{ end }} {{ $labels.name }}` shows which lock each of them uses: run it where they run."
+  - alert: LeaseholdWorkerNotReady
+    # Only a `leasehold run` that leads exports this metric. It keeps the lease while its worker is not ready, so no standby takes over. The
+    # time goes on if the next leader is not ready either. It includes the start of the worker: raise it if that takes longer.
+    expr: max by (namespace, name) (leasehold_worker_ready) == 0
+    for: 5m
+    labels:
+      severity: critical
+    annotations:
+      summary: "The worker of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} is not ready"
+      description: "The leader holds the lock, but its worker has not passed its startup or readiness probe for 5 minutes. Read the leader's log. `leasehold resign{{ with $labels.namespace }} -n {{ . }}{{ end }} {{ $labels.name }}` lets a standby try."
   - alert: LeaseholdLeadersChangeOften
     expr: sum by (namespace, name) (increase(leasehold_terms_total[30m])) > 6
     labels:

@@ -72,7 +72,7 @@ class Prometheus(unittest.TestCase):
 
     def test_the_metrics_are_metrics(self):
         port, = free_ports(1)
-        script = '"$0" run g -- true && exec "$0" candidate g --outlive 1m --outlive-key-file "$1" --http "$2"'  # the first creates the Lease
+        script = '"$0" run g -- true && exec "$0" run g --outlive 1m --outlive-key-file "$1" --http "$2" -- sleep 1000'  # the first creates the Lease
         with tempfile.NamedTemporaryFile("w") as key:
             key.write("sixteen and more characters")
             key.flush()

@@ -152,6 +152,25 @@ tests:
   - alertname: LeaseholdOnOneMachine
     eval_time: 11m
 
+- name: a worker stops being ready, and that of the next leader needs four minutes; the worker of another namespace only starts slowly
+  interval: 15s
+  input_series:
+  - {series: 'leasehold_worker_ready{namespace="a", name="g", pod="1"}', values: "1x3 0x11 stale"}
+  - {series: 'leasehold_worker_ready{namespace="a", name="g", pod="2"}', values: "_x16 0x15 1x27"}
+  - {series: 'leasehold_worker_ready{namespace="b", name="g", pod="1"}', values: "_x12 0x16 1x30"}
+  alert_rule_test:
+  - alertname: LeaseholdWorkerNotReady
+    eval_time: 5m
+  - alertname: LeaseholdWorkerNotReady
+    eval_time: 7m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: a, name: g}
+      exp_annotations:
+        summary: The worker of a/g is not ready
+        description: "The leader holds the lock, but its worker has not passed its startup or readiness probe for 5 minutes. Read the leader's log. `leasehold resign -n a g` lets a standby try."
+  - alertname: LeaseholdWorkerNotReady
+    eval_time: 9m
+
 - name: the only candidate crashes every 30 s and is started anew at once; that of another namespace is restarted by hand, twice
   interval: 15s
   input_series:
