@@ -205,7 +205,8 @@ static void take_turn(leasehold_group *g, const json_t *object, bool steps_back)
         turn = requested == ROLLOUT_FIRST ? requested : rollout_turn(rollout_of(g), lock, steps_back);
     }
     bool is_first = turn == ROLLOUT_FIRST, changes_wait = stands_by && (turn || g->rollout->turn);
-    g->rollout->turn = turn;
+    if (election_state(e) != ELECTION_RELEASING) /* the last wait is still to begin, and must be ended later */
+        g->rollout->turn = turn;
 
     if (g->service->balancer) {
         balancer_steer(g->service->balancer, g, is_first, time_sum(wait_ns_of(g, requested), wait_ns_of(g, turn)));

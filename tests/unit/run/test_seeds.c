@@ -18,8 +18,7 @@
 enum { S = 1000, COPIES = 3, FAULTS_MS = 70 * S, FAULT_MAX_MS = 22 * S, RESTART_MS = 2 * S, TICK_MS = 40 * S };
 /* A drain, a dead leader's lease, and two failed checks or trials on the way. */
 enum { RECOVERY_MS = 60 * S, CALM_MS = 12 * S, EXIT_MS = 20 * S };
-/* With --revision, a standby can still hold back for a lease and a retry period from the time before the proof. */
-enum { TAKEOVER_MS = 35 * S };
+enum { TAKEOVER_MS = 20 * S };
 
 #define JOB "--once-every 40s"
 #define CHECK "--check c"
