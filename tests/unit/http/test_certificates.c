@@ -21,7 +21,7 @@ static void expect_served(unsigned fails)
     struct probe probe = { 0 };
     for (unsigned i = 0; i <= fails; i++) {
         probe_clear(&probe);
-        client_get(&client, &probe, "/x", 3 * S);
+        client_get(&client, &probe, "/x", PATIENCE_NS);
         client_finish(&client, &probe);
         if ((probe.status == 200) != (i == fails))
             fail_msg("request %u of %u: status %d, \"%s\"", i, fails, probe.status, probe.message);
@@ -78,7 +78,7 @@ static void a_file_that_cannot_be_taken_is_blamed(void **state)
     front_stop(&front);
     copy("half.pem", "now-ca.pem");
     front_start(&front, "stranger-server", NULL, NULL);
-    client_get(&client, &probe, "/x", 3 * S);
+    client_get(&client, &probe, "/x", PATIENCE_NS);
     client_finish(&client, &probe);
     assert_non_null(strstr(probe.message, "now-ca.pem cannot be used (it holds no whole PEM): continuing with its last good content"));
     probe_clear(&probe);
@@ -195,13 +195,13 @@ static void a_plugins_certificate_is_presented_and_replaced(void **state)
         put_plugin("client", "stranger-client");
         snprintf(server, sizeof server, "https://127.0.0.1:%u", front.port);
         open_config(server, trust, user, by_files != 0);
-        client_get(&client, &probe, "/x", 3 * S);
+        client_get(&client, &probe, "/x", PATIENCE_NS);
         client_finish(&client, &probe);
         assert_int_equal(probe.outcome, TRANSPORT_BROKEN);
         probe_clear(&probe);
         assert_false(client_turn(&client, &never, 1, KUBE_CREDENTIAL_PAUSE_NS));
         for (int i = 0; i < 3; i++) {
-            client_get(&client, &probe, "/x", 3 * S);
+            client_get(&client, &probe, "/x", PATIENCE_NS);
             client_finish(&client, &probe);
             if (probe.status != 200)
                 fail_msg("%s", probe.message);
@@ -229,7 +229,7 @@ static void an_ended_connection_is_not_the_reason_for_a_bad_key(void **state)
                 "exec: {apiVersion: client.authentication.k8s.io/v1, command: ./plugin, interactiveMode: Never}", false);
     expect_served(0);
     assert_false(client_turn(&client, &never, 1, KUBE_CREDENTIAL_PAUSE_NS));
-    client_get(&client, &probe, "/x", 3 * S);
+    client_get(&client, &probe, "/x", PATIENCE_NS);
     client_finish(&client, &probe);
     assert_int_equal(probe.outcome, TRANSPORT_NOT_SENT);
     if (!strstr(probe.message, "the client certificate or key of context \"x\"") || strstr(probe.message, "Send failure"))
@@ -254,7 +254,7 @@ static void a_plugins_key_is_replaced_alone(void **state)
     snprintf(server, sizeof server, "https://127.0.0.1:%u", front.port);
     open_config(server, ", certificate-authority: ca.pem",
                 "exec: {apiVersion: client.authentication.k8s.io/v1, command: ./plugin, interactiveMode: Never}", true);
-    client_get(&client, &probe, "/x", 3 * S);
+    client_get(&client, &probe, "/x", PATIENCE_NS);
     client_finish(&client, &probe);
     assert_int_equal(probe.outcome, TRANSPORT_NOT_SENT);
     probe_clear(&probe);
@@ -285,7 +285,7 @@ static void a_rotated_token_is_read_again_on_401(void **state)
         struct probe probe = { 0 };
         put("tokens", steps[i].accepted);
         put("token", steps[i].held);
-        client_get(&client, &probe, "/x", 3 * S);
+        client_get(&client, &probe, "/x", PATIENCE_NS);
         client_finish(&client, &probe);
         assert_int_equal(probe.outcome, TRANSPORT_ANSWERED);
         assert_int_equal(probe.status, steps[i].status);

@@ -152,7 +152,7 @@ static void an_encrypted_key_does_not_crash(void **state)
         config->client_key_file = NULL;
         memset(&client, 0, sizeof client);
         client_open_config(&client, config, &(struct http_options){ .certificates_as_files = by_files });
-        client_get(&client, &probe, "/x", 3 * S);
+        client_get(&client, &probe, "/x", PATIENCE_NS);
         client_finish(&client, &probe);
         assert_int_equal(probe.outcome, TRANSPORT_NOT_SENT);
         assert_non_null(strstr(probe.message, "client certificate or key"));
@@ -293,7 +293,7 @@ static void connections_and_streams_work_as_without_tls(void **state)
     unsigned before = atomic_load(&backend.connections), ended = atomic_load(&backend.ended);
     for (int i = 0; i < 10; i++) {
         struct probe probe = { 0 };
-        client_get(&client, &probe, "/x", 3 * S);
+        client_get(&client, &probe, "/x", PATIENCE_NS);
         client_finish(&client, &probe);
         assert_int_equal(probe.status, 200);
         probe_clear(&probe);
@@ -307,7 +307,7 @@ static void connections_and_streams_work_as_without_tls(void **state)
     client_finish(&client, &never);
     assert_int_equal(never.outcome, TRANSPORT_TIMED_OUT);
     assert_true(server_reaches(&backend.ended, ended + 1)); /* the front saw it go */
-    client_get(&client, &next, "/x", 3 * S);
+    client_get(&client, &next, "/x", PATIENCE_NS);
     client_finish(&client, &next);
     assert_int_equal(next.status, 200);
     assert_true(client.longest_ns < 50 * MS);
@@ -329,12 +329,12 @@ static void who_was_served_needs_no_client_certificate(void **state)
         struct probe probe = { 0 };
         open_config(server, ", certificate-authority: ca.pem", "", false);
         if (served) {
-            client_get(&client, &probe, "/x", 3 * S);
+            client_get(&client, &probe, "/x", PATIENCE_NS);
             client_finish(&client, &probe);
             assert_int_equal(probe.status, 200);
             probe_clear(&probe);
         }
-        client_get(&client, &probe, "/gone", 3 * S);
+        client_get(&client, &probe, "/gone", PATIENCE_NS);
         client_finish(&client, &probe);
         assert_int_equal(probe.outcome, TRANSPORT_BROKEN);
         assert_int_equal(!strstr(probe.message, "client certificate"), served);
@@ -355,7 +355,7 @@ static void speaking_past_each_other_is_told(void **state)
     front_start(&front, "server", NULL, NULL);
     snprintf(server, sizeof server, "http://127.0.0.1:%u", front.port); /* HTTP to TLS */
     open_config(server, "", "", false);
-    client_get(&client, &probe, "/x", 3 * S);
+    client_get(&client, &probe, "/x", PATIENCE_NS);
     client_finish(&client, &probe);
     assert_int_equal(probe.outcome, TRANSPORT_BROKEN);
     probe_clear(&probe);
