@@ -188,6 +188,15 @@ static void note_leader(struct judge *j, const struct fact *f)
         p->doubts--;
 }
 
+/* A watch can begin with an old state. Then a candidate meets an edit from before its start, and is no witness of it. */
+static void note_old_edit(struct judge *j, int who)
+{
+    const struct ledger_entry *l = &j->ledger[who];
+    bool is_behind = l->witness.newest && l->witness.newest <= j->gap.edited_version;
+    if (is_behind && l->began_at > j->gap.edited_at)
+        j->gap.process[who].doubts = 2;
+}
+
 static void note_process(struct judge *j, const struct fact *f)
 {
     struct gap_process *p = &j->gap.process[f->who];
@@ -214,6 +223,7 @@ static void note_process(struct judge *j, const struct fact *f)
     case FACT_RECEIVED:
         note_version(&j->gap, f);
         note_leader(j, f);
+        note_old_edit(j, f->who);
         break;
     case FACT_SUCCEEDS:
         j->gap.process[f->other].end_known_to |= bit(f->who);

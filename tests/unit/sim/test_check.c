@@ -79,7 +79,12 @@ static void operator_leaves(double at, struct record after)
     struct record before = lock;
     lock = after;
     revision++;
-    tell(at, (struct fact){ .kind = FACT_OPERATED, .who = SIM_NOBODY, .before = &before, .after = &lock, .note = "meddles" });
+    tell(at, (struct fact){ .kind = FACT_OPERATED,
+                            .who = SIM_NOBODY,
+                            .before = &before,
+                            .after = &lock,
+                            .version.resource_version = revision,
+                            .note = "meddles" });
 }
 
 static void works(double at, int who, uint64_t term, bool begins)
@@ -672,6 +677,35 @@ static void a_handover_may_last_until_a_lease_after_the_release(void **state)
     assert_broken(CHECK_LIVENESS);
 }
 
+/* ---- gap ---- */
+
+/* c starts after an edit and after the next leader's only write, and never leads. Its watch may begin with the edited record. */
+static void a_later_candidate_waits(bool sees_the_edit)
+{
+    const int c = 2;
+    const struct record edited = { .kind = RECORD_EMPTIED };
+    operator_leaves(1, edited);
+    uint64_t version = revision;
+    writes(2, 2.1, A, ELECTION_ACQUIRE);
+    tell(3, (struct fact){ .kind = FACT_GONE, .who = A });
+    tell(3, (struct fact){ .kind = FACT_GONE, .who = B });
+    tell(10, (struct fact){ .kind = FACT_PROCESS, .who = c, .identity = "c", .lease_ns = SECONDS(15) });
+    if (sees_the_edit)
+        tell(11, (struct fact){ .kind = FACT_RECEIVED, .who = c, .after = &edited, .version.resource_version = version });
+    sees(12, c);
+    tell(200, (struct fact){ .kind = FACT_TIME, .who = SIM_NOBODY });
+}
+
+static void an_edit_counts_for_a_later_candidate_that_receives_it(void **state)
+{
+    a_later_candidate_waits(true);
+    assert_sound();
+    assert_int_equal(judge.counts.long_gaps[GAP_EDITED], 1);
+    setup(state);
+    a_later_candidate_waits(false);
+    assert_broken(CHECK_GAP);
+}
+
 /* ---- fenced ---- */
 
 static void stores(double at, int who, uint64_t term, uint64_t token, bool taken)
@@ -1073,6 +1107,7 @@ int main(void)
         cmocka_unit_test_setup(a_healed_world_without_a_leader_is_seen, setup),
         cmocka_unit_test_setup(a_leader_too_late_or_lost_again_is_seen, setup),
         cmocka_unit_test_setup(a_leader_in_time_is_sound, setup),
+        cmocka_unit_test_setup(an_edit_counts_for_a_later_candidate_that_receives_it, setup),
         cmocka_unit_test_setup(a_handover_may_last_until_a_lease_after_the_release, setup),
         cmocka_unit_test_setup(a_late_write_refused_is_sound, setup),
         cmocka_unit_test_setup(a_late_write_taken_is_seen, setup),
