@@ -1,7 +1,6 @@
 /* One copy of `leasehold run`: stands in for src/cli/run/loop.c, and for the processes of checks and probes. */
 #include <leasehold/testing.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "cli/common/flags_rules.h"
@@ -43,8 +42,7 @@ void command_line_free(struct command_line *line)
 
 void copy_log(const struct copy *c, const char *line)
 {
-    const char *seed = getenv("TRACE");
-    if (seed && strtoul(seed, NULL, 10) == c->stage->seed)
+    if (stage_is_traced(c->stage))
         printf("%8lld %s: %s\n", (long long)c->stage->now_ms, c->name, line);
 }
 
@@ -173,7 +171,7 @@ void copy_launch(struct copy *c)
 
     leasehold_testing_share(config->options, c->stage->server);
     leasehold_options_set_log(config->options, on_log, c);
-    struct job job = job_begin(config, now.boot_ns, now.wall_ns / NS_PER_US);
+    struct job job = job_begin(config, now.boot_ns, (now.wall_ns + c->wall_offset_ns) / NS_PER_US);
     stage_expect(c->stage, elector_open(&c->elector, config, &job, now.boot_ns, message), message, __LINE__);
     network_connect(c);
     stage_expect(c->stage, elector_open_elections(&c->elector, message), message, __LINE__);
@@ -223,6 +221,8 @@ static bool passes_probe(const struct copy *c, enum vital_kind kind)
     const struct fake_keeper *k = &c->keeper;
     if (kind == VITAL_LIVENESS)
         return !c->program.fails_liveness;
+    if (kind == VITAL_READINESS && c->program.fails_readiness)
+        return false;
     return !c->program.is_never_ready && k->now_ns >= k->works_since_ns + c->program.ready_ms * NS_PER_MS;
 }
 

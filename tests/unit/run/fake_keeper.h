@@ -15,7 +15,7 @@ struct program {
     int cleanup_ms;     /* of the command of --cleanup */
     bool exits;         /* by itself, with `status`, when it has worked for `work_ms` */
     int work_ms, status;
-    bool is_never_ready, fails_liveness, fails_check;
+    bool is_never_ready, fails_readiness, fails_liveness, fails_check;
     bool cannot_freeze;
     bool is_out_of_reach; /* signals have no effect as long as this is set */
 };

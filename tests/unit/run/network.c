@@ -53,6 +53,13 @@ static int start_call(void *member, const struct transport_request *request, con
     return error;
 }
 
+static leasehold_time read_clocks(void *member)
+{
+    leasehold_time now = world_transport.now(member);
+    now.wall_ns += copy_of(member)->wall_offset_ns;
+    return now;
+}
+
 static void send_datagram(void *copy, const char *to, const char *text, size_t size)
 {
     const struct copy *c = copy;
@@ -72,6 +79,7 @@ void network_connect(struct copy *c)
     static struct transport_operations operations;
     operations = world_transport;
     operations.start = start_call;
+    operations.now = read_clocks;
 
     struct service_host *host = &c->elector.service->host;
     host->transport.operations = &operations;

@@ -29,7 +29,8 @@ void copy_expect_trace(struct copy *c, const char *words, int line)
 
 void stage_open(struct stage *s)
 {
-    s->random = s->seed;
+    s->random = s->random ? s->random : s->seed;
+    s->step_ms = s->step_ms ? s->step_ms : STAGE_STEP_MS;
     assert_int_equal(leasehold_service_open(&s->server, NULL), 0);
     struct world *w = host_enter(s->server);
     w->random += s->seed;
@@ -52,6 +53,12 @@ int stage_random(struct stage *s, int below)
 int64_t stage_now_ns(const struct stage *s)
 {
     return (int64_t)leasehold_testing_now_ns(s->server);
+}
+
+bool stage_is_traced(const struct stage *s)
+{
+    const char *seed = getenv("TRACE");
+    return seed && strtoul(seed, NULL, 10) == s->seed;
 }
 
 void stage_hang(struct stage *s, bool hangs)
@@ -209,8 +216,8 @@ static void step(struct stage *s)
 {
     excuse_survivors(s);
     network_step(s);
-    leasehold_testing_advance(s->server, STAGE_STEP_MS * NS_PER_MS);
-    s->now_ms += STAGE_STEP_MS;
+    leasehold_testing_advance(s->server, (uint64_t)(s->step_ms * NS_PER_MS));
+    s->now_ms += s->step_ms;
     for (struct copy *c = s->copies; c < s->copies + STAGE_COPIES_MAX; c++)
         if (c->runs)
             copy_advance(c);

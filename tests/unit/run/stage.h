@@ -35,6 +35,7 @@ struct copy {
     /* Set by the test, at any time. */
     struct program program;
     uint64_t machine;           /* for --outlive; read at the start */
+    int64_t wall_offset_ns;     /* its wall clock is ahead of the server's by this */
     bool is_cut_from_server;    /* requests and watches get no answer */
     bool is_cut_from_peers;     /* datagrams are lost */
     bool is_keeper_stalled;     /* as by SIGSTOP */
@@ -69,14 +70,15 @@ struct datagram {
 struct stage {
     /* Set by the test. */
     unsigned seed;
+    int step_ms;                      /* 0: STAGE_STEP_MS */
     const char *about;                /* printed with a failure; may be NULL */
     void (*on_log)(const char *line); /* gets the library's log; may be NULL */
     bool has_foreign_writes;          /* the test edits locks, so that they need not name the copy that works */
 
     leasehold_service *server; /* for the functions of leasehold/testing.h */
     struct copy copies[STAGE_COPIES_MAX];
-    int64_t now_ms; /* since stage_open() */
-    unsigned random;
+    int64_t now_ms;           /* since stage_open() */
+    unsigned random;          /* if the test has not drawn from it yet, stage_open() sets it to the seed */
     uint64_t checked_version; /* of the store */
     struct datagram datagrams[STAGE_DATAGRAMS_MAX];
     int datagram_count;
@@ -96,6 +98,9 @@ void stage_close(struct stage *s);
 int stage_random(struct stage *s, int below);
 int64_t stage_now_ns(const struct stage *s);
 void stage_run(struct stage *s, int ms);
+
+/* True if TRACE names the seed of this stage. */
+bool stage_is_traced(const struct stage *s);
 
 /* Lets the server hang, or answer the requests that still wait. */
 void stage_hang(struct stage *s, bool hangs);
