@@ -10,14 +10,9 @@
 #include "wire/object.h"
 #include "wire/request.h"
 
-enum {
-    /* How many retry periods a candidate holds back if the request names another one. If the named candidate has not acquired the lock by
-     * then, it has ended. */
-    HOLD_BACK_RETRIES = 3,
-    /* How many retry periods a leader holds back after it has handed over to a named candidate. This is longer, so that all other
-     * candidates campaign before it. */
-    STAY_AWAY_RETRIES = 6,
-};
+/* How many retry periods a candidate holds back if the request names another one. If the named candidate has not acquired the lock by then,
+ * it has ended. */
+enum { HOLD_BACK_RETRIES = 3 };
 
 struct handover_reply {
     leasehold_group *group;
@@ -178,7 +173,7 @@ static bool handover_look(leasehold_group *g, json_t *object, const struct recor
         g->handover_token = h.token;
         service_log(g->service, LEASEHOLD_LOG_WARNING, "%s: asked to hand over%s%s", g->name, h.to[0] ? " to " : "", h.to);
         g->makes_way = !handover_is_to(&h, g->identity);
-        return resign(h.to[0] && g->makes_way ? STAY_AWAY_RETRIES * retry_ns : 0, ret);
+        return resign(h.to[0] && g->makes_way ? HANDOVER_STAY_AWAY_RETRIES * retry_ns : 0, ret);
     }
     bool free_by_it = record->kind == RECORD_EMPTIED && record->mark.present && record->mark.released &&
                       handover_is_about(h.token, h.inexact, record->mark.token);

@@ -205,6 +205,7 @@ static void take_turn(leasehold_group *g, const json_t *object, bool steps_back)
         turn = requested == ROLLOUT_FIRST ? requested : rollout_turn(rollout_of(g), lock, steps_back);
     }
     bool is_first = turn == ROLLOUT_FIRST, changes_wait = stands_by && (turn || g->rollout->turn);
+    bool is_second_choice = turn == ROLLOUT_LAST || !rollout_of(g)->is_proven;
     if (election_state(e) != ELECTION_RELEASING) /* the last wait is still to begin, and must be ended later */
         g->rollout->turn = turn;
 
@@ -214,6 +215,9 @@ static void take_turn(leasehold_group *g, const json_t *object, bool steps_back)
             hold_off(g, LEASEHOLD_NEVER, true);
     } else if (changes_wait && !requested && !election_is_held_back(e)) { /* the feature handover follows a request */
         hold_off(g, wait_ns_of(g, turn), is_first);
+    } else if (requested == ROLLOUT_LAST && is_second_choice && !election_is_held_back(e)) {
+        /* If the named candidate is gone, the leader that has handed over must come first. */
+        hold_off(g, HANDOVER_STAY_AWAY_RETRIES * election_settings(e)->retry_period_ns + wait_ns_of(g, ROLLOUT_LAST), false);
     }
 }
 
