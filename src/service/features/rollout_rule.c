@@ -175,10 +175,8 @@ bool rollout_steps_back(const struct rollout *r, const struct rollout_lock *lock
 {
     enum rollout_holder holder = rollout_holder(&lock->note, &lock->record);
     bool is_own = is_held_by_own_revision(r, lock);
-    if (!r->is_proven) {
-        bool trial_runs = lock->record.kind == RECORD_HELD && holder == ROLLOUT_ON_TRIAL && is_own;
-        return lock->was_tried && !trial_runs;
-    }
+    if (!r->is_proven)
+        return lock->was_tried;
 
     const struct revision *tried = revisions_find(&lock->note.tried, r->settings.revision);
     bool is_in_doubt = tried && tried->at_ms > r->healthy_at_ms;
@@ -190,11 +188,7 @@ enum rollout_turn rollout_turn(const struct rollout *r, const struct rollout_loc
 {
     if (steps_back || r->others_fit_at_ns == INT64_MAX)
         return ROLLOUT_LAST;
-
-    /* If this lock becomes free, the trial that runs with it has failed, too. */
-    if (!r->is_proven)
-        return lock->was_tried ? ROLLOUT_LAST : ROLLOUT_AS_USUAL;
-    return rollout_holder(&lock->note, &lock->record) >= ROLLOUT_ON_TRIAL ? ROLLOUT_FIRST : ROLLOUT_AS_USUAL;
+    return r->is_proven && rollout_holder(&lock->note, &lock->record) >= ROLLOUT_ON_TRIAL ? ROLLOUT_FIRST : ROLLOUT_AS_USUAL;
 }
 
 /* ---- the holder ---- */
