@@ -3,3 +3,9 @@ foreach(name is_healthy_at_once repeats_trials failed_goes_first forgets_stop_ti
   trace_mutation(rollout_${name} service rollouts pods.c)
   target_link_libraries(mutant_rollout_${name} PRIVATE module_run)
 endforeach()
+
+# These are caught by the lives of a cluster.
+foreach(name counts_old_proof retries_failed_trial superseded_goes_first ignores_other_containers
+    steps_back_at_one_slot overtakes_old_leader)
+  trace_mutation(rollout_${name} run lives)
+endforeach()

@@ -1,9 +1,10 @@
 # The stage has the name of a module, so that tests and mutations of this folder link with it. The test double comes before module_cli, and
 # so takes the place of the library.
-add_library(module_run STATIC copy.c fake_keeper.c network.c stage.c)
+add_library(module_run STATIC cluster.c copy.c counts.c deployment.c fake_keeper.c kubelet.c network.c pod_object.c promises.c stage.c)
 target_link_libraries(module_run PUBLIC module_testing module_cli PkgConfig::CMOCKA)
 target_compile_options(module_run PRIVATE -O1) # it runs at each step
 
+leasehold_unit_test(run lives LONG)
 leasehold_unit_test(run seeds LONG)
 leasehold_unit_test(run stories)
 if(LEASEHOLD_ALL_TESTS AND NOT LEASEHOLD_SANITIZE)
