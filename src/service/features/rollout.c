@@ -222,12 +222,12 @@ static void take_turn(leasehold_group *g, const json_t *object, bool steps_back)
 }
 
 /* A lock whose leader is dead sends no record that would change our turn there. */
-static void step_back_elsewhere(const leasehold_group *g)
+static void take_other_turns(const leasehold_group *g, bool steps_back)
 {
     for (leasehold_group *other = g->service->groups; other; other = other->next) {
         bool is_held = other != g && has_note(other) && other->rollout->lock.record.kind == RECORD_HELD;
-        if (is_held && other->rollout->turn != ROLLOUT_LAST)
-            take_turn(other, NULL, true);
+        if (is_held && other->rollout->turn != rollout_turn(rollout_of(g), &other->rollout->lock, steps_back))
+            take_turn(other, NULL, steps_back);
     }
 }
 
@@ -387,8 +387,7 @@ static void act(leasehold_group *g, json_t *object, const struct record *record)
         log_obstacle(g, &s);
     if (!election_knows_lock(e) || !record_equal(record, election_record(e)))
         take_turn(g, object, s.steps_back);
-    if (s.steps_back)
-        step_back_elsewhere(g);
+    take_other_turns(g, s.steps_back);
 
     bool wants_trial = !r->is_proven && (s.obstacle == ROLLOUT_NO_OBSTACLE || s.obstacle == ROLLOUT_REQUEST_IS_UNHEARD);
     if (wants_trial && s.trial_group == g && can_take_over(g))

@@ -358,6 +358,7 @@ static void rare_lives_keep_them_too(void **state)
         218,  /* the new leader is evicted while old Pods linger */
         589,  /* the Pod that has requested a trial is deleted during the handover */
         3467, /* with --slots, a worker on trial gets TERM just before it would be healthy */
+        6960, /* with --slots, a revision is proven while the leader of the other slot is lost */
         8503, /* with --slots, the other slot becomes free during a trial */
     };
     (void)state;
