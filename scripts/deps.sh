@@ -13,6 +13,7 @@ package="file"
 cross="gcc-aarch64-linux-gnu libc6-dev-arm64-cross"
 [ "$(uname -m)" != aarch64 ] || cross="gcc-x86-64-linux-gnu libc6-dev-amd64-cross"
 package_test="buildah mmdebstrap systemd"
+node="iptables libcrypt1 libpcre2-8-0 zlib1g" # for kube-proxy, and the libraries of nginx
 vm_test="mmdebstrap cpio qemu-system-x86"
 # Released Camel as a peer, a store that takes tokens, and strace for make profile; Go comes apart, see tests/interop/README.md.
 interop="default-jdk-headless maven postgresql strace"
@@ -28,11 +29,12 @@ wheel) wanted="$build $static python3-venv" ;;
 package) wanted="$build $static $package" ;;
 release) wanted="$build $static $package $cross buildah" ;;
 package-test) wanted="python3 $package_test" ;;
+node) wanted="$build $tests $node" ;;
 vm-test) wanted="$build $vm_test" ;;
 interop) wanted="$build $tests $interop $rust" ;;
 gate) wanted="$build $tests $checks $rust $compat" ;;
-ci) wanted="$build $tests $checks $rust $compat $interop $static $package_test" ;;
-*) echo "usage: deps.sh build|test|check|compat|interop|static|wheel|package|release|package-test|vm-test|gate|ci" >&2; exit 2 ;;
+ci) wanted="$build $tests $checks $rust $compat $interop $static $package_test $node" ;;
+*) echo "usage: deps.sh build|test|check|compat|interop|static|wheel|package|release|package-test|node|vm-test|gate|ci" >&2; exit 2 ;;
 esac
 
 if ! command -v apt-get >/dev/null; then

@@ -14,8 +14,8 @@ from support.process import wait_for
 NAME = "app"  # of the chart, its release, the workload, the container, the Service and the Lease
 
 
-def inject_arguments(*options: str) -> list[str]:
-    return ["--image=leasehold:0.1.0", *options, "--", "web-app"]
+def inject_arguments(*options: str, program: str = "web-app") -> list[str]:
+    return ["--image=leasehold:0.1.0", *options, "--", program]
 
 
 def is_ready(pod: Object) -> bool:
@@ -23,6 +23,8 @@ def is_ready(pod: Object) -> bool:
 
 
 class Application:
+    program = "web-app"  # also the name of its image
+
     def __init__(self, place: Place) -> None:
         self.place = place
         self.stamps = StampFolder(place.data, Stamps)
@@ -41,7 +43,7 @@ class Application:
         ensure(not overlapping(self.workers()), f"two workers at once: {overlapping(self.workers())}")
 
     def pods_of(self, version: str) -> set[str]:
-        return {pod["metadata"]["name"] for pod in self.place.pods() if pod["spec"]["containers"][0]["image"] == f"web-app:{version}"}
+        return {pod["metadata"]["name"] for pod in self.place.pods() if pod["spec"]["containers"][0]["image"] == f"{self.program}:{version}"}
 
     def endpoints(self) -> set[str]:
         """The Pods that the Service reaches."""
@@ -84,7 +86,7 @@ class Release(Application):
         self.helm_version, self.wrapped = helm_version, wrapped
         self.replicas = 3 if wrapped else 1
         self.values: Object = {
-            "image": {"repository": "web-app"}, "service": {"port": 8080}, "resources": {"requests": {"cpu": "10m"}},
+            "image": {"repository": self.program}, "service": {"port": 8080}, "resources": {"requests": {"cpu": "10m"}},
             "volumes": [{"name": "data", "hostPath": {"path": str(place.data)}}], "volumeMounts": [{"name": "data", "mountPath": "/data"}]}
         self.home = place.node.folder / f"helm-{place.name}"
         self.home.mkdir()
@@ -104,7 +106,7 @@ class Release(Application):
     def post_renderer(self, *options: str) -> list[str]:
         """The flags of Helm that run `leasehold inject` with these options."""
         command = ["inject"] if self.helm_version == 3 else []
-        return ["--post-renderer=leasehold", *(f"--post-renderer-args={word}" for word in command + inject_arguments(*options))]
+        return ["--post-renderer=leasehold", *(f"--post-renderer-args={word}" for word in command + inject_arguments(*options, program=self.program))]
 
     def upgrade(self, version: str, *flags: str, timeout_s: int = 2 * PATIENCE_S) -> None:
         self.helm("upgrade", "--install", NAME, f"./{NAME}", "--wait", f"--timeout={timeout_s}s", "--values=-", f"--set-string=image.tag={version}", *flags,

@@ -1,10 +1,27 @@
 #!/bin/sh
-# Installs Helm, and what a Kubernetes node needs beside the programs of tests/interop/build-server.sh: from conda-forge (by micromamba) and,
-# without installing a package, from Debian. Prints their folder, which is in the same cache. What is there already is skipped.
+# Installs Helm, nginx, and what a Kubernetes node needs beside the programs of tests/interop/build-server.sh: from conda-forge (by micromamba)
+# and, without installing a package, from Debian. Prints their folder, which is in the same cache. What is there already is skipped.
 set -eu
 
 version=1.34.3
 out=${LEASEHOLD_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/leasehold}/node-$version
+
+unpack() { # DEBIAN-PACKAGE...    into $new/debian
+    (cd "$new" && { apt-get -q download "$@" || { apt-get -q update && apt-get -q download "$@"; }; }) >&2
+    for package in "$new"/*.deb; do
+        dpkg -x "$package" "$new/debian"
+    done
+}
+
+add_program() { # CONDA-PACKAGE PROGRAM NAME
+    [ ! -e "$out/bin/$3" ] || return 0
+    new=$(mktemp -d "$out.XXXXXX")
+    trap 'rm -rf "$new"' EXIT
+    micromamba create -y -q --no-deps -p "$new/conda" -c conda-forge "$1" >&2
+    mv "$new/conda/bin/$2" "$out/bin/$3"
+    rm -r "$new"
+}
+
 if [ ! -d "$out" ]; then
     for tool in micromamba apt-get dpkg; do
         command -v $tool >/dev/null || { echo "build-node: $tool is missing" >&2; exit 1; }
@@ -17,11 +34,7 @@ if [ ! -d "$out" ]; then
     for program in kube-controller-manager kube-scheduler kubelet; do
         mv "$new/conda/bin/$program" "$new/bin"
     done
-    set -- containerd runc containernetworking-plugins busybox-static
-    (cd "$new" && { apt-get -q download "$@" || { apt-get -q update && apt-get -q download "$@"; }; }) >&2
-    for package in "$new"/*.deb; do
-        dpkg -x "$package" "$new/debian"
-    done
+    unpack containerd runc containernetworking-plugins busybox-static
     mv "$new/debian/usr/sbin/runc" "$new/debian/usr/bin/runc" # was a link
     mv "$new"/debian/usr/bin/* "$new/debian/bin/busybox" "$new/bin"
     mv "$new/debian/usr/lib/cni" "$new"
@@ -29,14 +42,16 @@ if [ ! -d "$out" ]; then
     chmod 755 "$new"
     mv -T "$new" "$out"
 fi
+if [ ! -d "$out/nginx" ]; then
+    new=$(mktemp -d "$out.XXXXXX")
+    trap 'rm -rf "$new"' EXIT
+    unpack nginx nginx-common
+    mv -T "$new/debian" "$out/nginx"
+    rm -r "$new"
+fi
+add_program kubernetes-node=$version kube-proxy kube-proxy
 for helm in 3.19.0 4.2.0; do
-    if [ ! -e "$out/bin/helm-$helm" ]; then
-        new=$(mktemp -d "$out.XXXXXX")
-        trap 'rm -rf "$new"' EXIT
-        micromamba create -y -q --no-deps -p "$new/conda" -c conda-forge kubernetes-helm=$helm >&2
-        mv "$new/conda/bin/helm" "$out/bin/helm-$helm"
-        rm -r "$new"
-    fi
+    add_program kubernetes-helm=$helm helm helm-$helm
     ln -sf helm-$helm "$out/bin/helm${helm%%.*}"
 done
 echo "$out"

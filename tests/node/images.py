@@ -38,6 +38,14 @@ wait $!
 """
 WEB_APP_VERSIONS = {"1": [], "2": [], "3": [], "4": [], "slow": ["LISTEN_AFTER=5"], "deaf": ["LISTEN_AFTER=9999"],
                     "crashing": ["LISTEN_AFTER=9999", "WORKER=--exit-after 1000 --exit-code 1"]}
+# Debian's nginx with its default settings. Each version serves its own folder of /site, and lists its startups there (website.py).
+WEBSITE = """#!/bin/sh
+hostname >>/site/$VERSION/startups
+mkdir -p /run /var/lib/nginx /var/log/nginx /var/www
+ln -sfn /site/$VERSION /var/www/html
+exec nginx -g "daemon off; $SETTING"
+"""
+WEBSITE_VERSIONS = {"1": [], "2": [], "3": [], "exits": ["SETTING=unknown on;"]}
 STATIC = "leasehold:0.1.0"  # as the target `static` of the Dockerfile
 IMAGES: dict[str, dict[str, object]] = {
     "pause:1": {"Entrypoint": WAIT_FOR_EVER},
@@ -49,6 +57,7 @@ IMAGES: dict[str, dict[str, object]] = {
     "reports:1.0": {"Entrypoint": ["asking-worker"]},
     "reports-service:1.0": {"Entrypoint": ["reports-service"]},
     **{f"web-app:{version}": {"Entrypoint": ["web-app"], "Env": [f"PATH={PATH}", *more]} for version, more in WEB_APP_VERSIONS.items()},
+    **{f"website:{version}": {"Entrypoint": ["website"], "Env": [f"PATH={PATH}", f"VERSION={version}", *more]} for version, more in WEBSITE_VERSIONS.items()},
     "web-app:non-root": {"Entrypoint": ["web-app"], "User": "1000:1000"},
 }
 
@@ -63,10 +72,18 @@ def programs(build: pathlib.Path, folder: pathlib.Path) -> dict[str, pathlib.Pat
     libraries = (build / "src/library").resolve()
     run("cc", f"-I{REPOSITORY}/include", "-o", folder / "reports-service", SOURCES / "main.c", SOURCES / "reports.c", f"-L{libraries}", "-lleasehold",
         "-lmicrohttpd", f"-Wl,-rpath,{libraries}")
-    files = {"usr/local/bin/stamper": folder / "stamper", "usr/local/bin/reports-service": folder / "reports-service"}
-    for library in re.findall(r"(/\S+) \(0x", run("ldd", folder / "reports-service")):
-        files[library[1:]] = pathlib.Path(library)
-    return files
+    return {"usr/local/bin/stamper": folder / "stamper", **with_libraries(folder / "reports-service")}
+
+
+def with_libraries(program: pathlib.Path) -> dict[str, pathlib.Path]:
+    libraries = re.findall(r"(/\S+) \(0x", run("ldd", program))
+    return {f"usr/local/bin/{program.name}": program, **{library[1:]: pathlib.Path(library) for library in libraries}}
+
+
+def nginx(packages: pathlib.Path) -> dict[str, pathlib.Path]:
+    settings = packages / "etc/nginx"
+    return {**with_libraries(packages / "usr/sbin/nginx"), "etc/nginx/nginx.conf": settings / "nginx.conf", "etc/nginx/mime.types": settings / "mime.types",
+            "etc/nginx/sites-enabled/default": settings / "sites-available/default"}
 
 
 def add(archive: tarfile.TarFile, name: str, data: bytes, mode: int = 0o644) -> None:
@@ -75,14 +92,16 @@ def add(archive: tarfile.TarFile, name: str, data: bytes, mode: int = 0o644) -> 
     archive.addfile(info, io.BytesIO(data))
 
 
-def layer(build: pathlib.Path, leasehold: pathlib.Path, busybox: pathlib.Path, folder: pathlib.Path) -> bytes:
-    out = io.BytesIO()
+def layer(build: pathlib.Path, leasehold: pathlib.Path, tools: pathlib.Path, folder: pathlib.Path) -> bytes:
+    out, busybox = io.BytesIO(), tools / "bin/busybox"
     with tarfile.open(fileobj=out, mode="w") as archive:
-        files = {"usr/local/bin/leasehold": leasehold, "bin/busybox": busybox, **programs(build, folder)}
+        files = {"usr/local/bin/leasehold": leasehold, "bin/busybox": busybox, **programs(build, folder), **nginx(tools / "nginx")}
         for name, file in files.items():
             add(archive, name, file.read_bytes(), 0o755)
-        for name, script in {"reports-worker": WORKER, "routes-worker": WORKER, "asking-worker": ASKING_WORKER, "web-app": WEB_APP}.items():
+        for name, script in {"reports-worker": WORKER, "routes-worker": WORKER, "asking-worker": ASKING_WORKER, "web-app": WEB_APP, "website": WEBSITE}.items():
             add(archive, f"usr/local/bin/{name}", script.encode(), 0o755)
+        add(archive, "etc/passwd", b"root:x:0:0::/:/bin/sh\nwww-data:x:33:33::/:/bin/sh\n")
+        add(archive, "etc/group", b"root:x:0:\nwww-data:x:33:\n")
         links = {f"bin/{name}": "busybox" for name in run(busybox, "--list").split() if name != "busybox"}
         for name, target in links.items():
             info = tarfile.TarInfo(name)

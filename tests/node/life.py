@@ -7,11 +7,14 @@ Each test has a namespace of its own. Several run at a time, since they wait mor
 from __future__ import annotations
 
 import concurrent.futures
+import datetime
 import json
+import os
 import time
 from typing import Callable
 
 import chart
+import clients
 import outlive
 from applied import applied_deployment, applied_stateful_set
 from hardened import hardened_with_kill, hardened_without_kill
@@ -244,6 +247,22 @@ def service(place: Place) -> None:
     ensure_stuck(place, "reports-service")
 
 
+def pod_age(place: Place) -> None:
+    """`run` takes the time of a link in the service account's folder for the creation of its Pod. A restarted container finds the same time."""
+    def linked_at() -> float:
+        return os.lstat(f"/proc/{place.processes(pod)[0]}/root/var/run/secrets/kubernetes.io/serviceaccount/namespace").st_mtime
+
+    before = time.time()
+    pod = start(place, "deployment.yaml", change=lambda one: one["spec"].update(replicas=1))
+    first = linked_at()
+    started = datetime.datetime.fromisoformat(place.field(f"pod/{pod}", "{.status.containerStatuses[0].state.running.startedAt}"))
+    ensure(before < first < started.timestamp() + 1, f"the link is from {first}, the Deployment from {before}, and the container from {started}")
+
+    place.kill(pod)
+    wait_for(lambda: place.restarts(pod), "the container to start again", PATIENCE_S, 0.5)
+    ensure(linked_at() == first, f"the time of the link has changed from {first} to {linked_at()}")
+
+
 def kubeconfigs(place: Place) -> None:
     """Outside of the node's namespaces, the files of kubectl, the kubelets and the controllers lead to no other host."""
     found = other_hosts(place.node.folder.glob("*.kubeconfig"))
@@ -251,7 +270,8 @@ def kubeconfigs(place: Place) -> None:
 
 
 LONG_TESTS: tuple[Test, ...] = (alerts, alerts_without_pods, applied_deployment, applied_stateful_set, hardened_with_kill, hardened_without_kill)
-TESTS: tuple[Test, ...] = (zone, service, sidecar, owned_lease, rollout, crash_release, removal, stop_signal, one_of, slots, configmap, kubeconfigs)
+TESTS: tuple[Test, ...] = (zone, service, sidecar, owned_lease, rollout, crash_release, removal, stop_signal, one_of, slots, configmap, pod_age,
+                           kubeconfigs)
 
 
 # ---- the run --------------------------------------------------------------------------------------------------------
@@ -261,7 +281,7 @@ def all_stories() -> dict[str, Story]:
     """The longest begin first. Those of outlive come last, since their Pods stay until the end."""
     def by_name(tests: tuple[Test, ...]) -> dict[str, Story]:
         return {test.__name__: test for test in tests}
-    return {**by_name(LONG_TESTS), **chart.stories(), **by_name(TESTS), **outlive.stories()}
+    return {**by_name(LONG_TESTS), **chart.stories(), **clients.stories(), **by_name(TESTS), **outlive.stories()}
 
 
 def named(stories: list[Played], *beginnings: str) -> list[Played]:
@@ -271,6 +291,7 @@ def named(stories: list[Played], *beginnings: str) -> list[Played]:
 def play(node: Node, stories: list[Played], outage_s: float) -> None:
     began = time.monotonic()
     node.kubectl("apply", "-f", REPOSITORY / "deploy/stay-wrapped-policy.yaml")  # it holds for all stories, and must disturb none
+    node.start_proxy()
     with concurrent.futures.ThreadPoolExecutor(AT_ONCE) as pool:
         list(pool.map(Played.go_on, stories))
     print(f"all stories have ended, or wait for a fault of the API server ({time.monotonic() - began:.0f} s)", flush=True)
@@ -281,6 +302,8 @@ def play(node: Node, stories: list[Played], outage_s: float) -> None:
             story.go_on()
     if named(stories, "chart"):
         chart.print_table()
+    if named(stories, "clients"):
+        clients.print_table()
     if paused := named(stories, "outlive"):
         outlive.outage(node, paused, outage_s)
 

@@ -1,4 +1,4 @@
-"""A Kubernetes node: the API server of realserver.py, controller manager, scheduler, containerd, kubelet, and a network for Pods.
+"""A Kubernetes node: the API server of realserver.py, controller manager, scheduler, containerd, kubelet, kube-proxy, and a network for Pods.
 
 It must run in namespaces of its own, see run.py. Nothing outside reaches it, and it reaches nothing outside.
 """
@@ -16,6 +16,7 @@ from interop.realserver import ADMIN, RealServer
 from support.process import die_with_parent, wait_for
 
 API, NODE = "10.0.0.1", "172.30.0.10"  # the first address of the server's services, and the kubelet's
+SERVICES = "10.0.0.0/24"
 # The API server in kubeconfigs. Outside of the namespaces, any other than a loopback address would be another host.
 LOOPBACK_API = "127.88.0.1"
 CLIENTS = "kube-controller-manager", "kube-scheduler", "kubelet"  # of the API server
@@ -37,6 +38,9 @@ CGROUPS = pathlib.Path("/sys/fs/cgroup")
 # What the kubelet would change for the whole machine. It finds files with the values that it wants.
 KERNEL = {"vm/overcommit_memory": 1, "vm/panic_on_oom": 0, "kernel/panic": 10, "kernel/panic_on_oops": 1, "kernel/keys/root_maxkeys": 1000000,
           "kernel/keys/root_maxbytes": 25000000}
+# Without these, kube-proxy would change settings of the kernel, some of them for the whole machine.
+MODEST_PROXY = ("--conntrack-max-per-core=0", "--conntrack-tcp-timeout-established=0", "--conntrack-tcp-timeout-close-wait=0", "--oom-score-adj=0",
+                "--iptables-localhost-nodeports=false")
 CONTAINERD = """version = 2
 root = "{folder}/containerd"
 [plugins."io.containerd.grpc.v1.cri"]
@@ -141,9 +145,19 @@ class Node(RealServer):
         (self.folder / "data").mkdir()
         self.launch_component("containerd")
         archive = self.folder / "images.tar"
-        images.archive_of(images.layer(self.build, self.leasehold, self.tools / "bin" / "busybox", self.folder), images.static_layer(self.leasehold), archive)
+        common = images.layer(self.build, self.leasehold, self.tools, self.folder)
+        images.archive_of(common, images.static_layer(self.leasehold), archive)
         wait_for(pathlib.Path("/run/containerd/containerd.sock").exists, "containerd", 30)
         command(self.tools / "bin" / "ctr", "-n", "k8s.io", "images", "import", archive)
+
+    def start_proxy(self) -> None:
+        """From now on, this process reaches the Services at their addresses."""
+        # This Service has no endpoints, so kube-proxy would reject all connections to the API server.
+        self.kubectl("label", "service/kubernetes", "service.kubernetes.io/service-proxy-name=none")
+        command(self.tools / "bin/busybox", "ip", "route", "add", SERVICES, "dev", "lo")
+        self.launch_process("kube-proxy", self.tools / "bin/kube-proxy", f"--kubeconfig={self.kubeconfig(ADMIN)}", "--hostname-override=node-1",
+                            "--proxy-mode=iptables", *MODEST_PROXY)
+        wait_for(lambda: "KUBE-SERVICES" in command("iptables-save"), lambda: f"kube-proxy:\n{self._tail('kube-proxy.log')}", 60, 0.2)
 
     def launch_component(self, name: str) -> None:
         """Starts it (again)."""
@@ -206,6 +220,11 @@ class Node(RealServer):
     def second_route(self, change: str) -> None:
         """`add` cuts it off from the API server, `del` ends this."""
         command("nsenter", f"--net={self.second_network}", self.tools / "bin/busybox", "ip", "route", change, "blackhole", f"{API}/32")
+
+    def second_cable(self, change: str) -> None:
+        """`-A` drops all packets from and to it, `-D` ends this."""
+        for chain, direction in ("PREROUTING", "-i"), ("POSTROUTING", "-o"):
+            command("nsenter", f"--net={self.second_network}", "iptables", "-t", "mangle", change, chain, direction, "eth0", "-j", "DROP")
 
     # ---- use ----
 

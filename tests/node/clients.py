@@ -1,0 +1,178 @@
+"""The seconds in which the requests of a client fail, with and without Leasehold: a table of docs/benchmarks.md (`make node-test ONLY=clients`).
+
+The plain chart has one replica, and the converted one has three. The stories assert only what also holds on a busy machine.
+"""
+from __future__ import annotations
+
+import collections
+import functools
+import os
+import re
+import time
+from collections.abc import Callable
+
+from application import NAME, is_ready
+from node import command
+from place import PATIENCE_S, Object, Place, ensure, now
+from story import Story as Playable
+from support.process import wait_for
+from website import Website
+
+GIVE_UP_S = 30  # Helm's timeout for a broken version; a good one needs less
+WATCH_S = 100  # for a second trial. The failed container restarts several times meanwhile
+BRIEF_S = 30  # an interruption that takes a second or two on an idle machine
+DEADLINE_S = 90  # one that takes the whole deadline of a trial
+STARTUP_PROBE = {"tcpSocket": {"port": "http"}, "periodSeconds": 1, "failureThreshold": 300}
+SIDES = {"plain": False, "converted": True}
+TABLE: dict[str, dict[bool, str]] = collections.defaultdict(dict)
+Story = Callable[[Website], None]
+
+
+def note(site: Website, event: str, since: float, limit_s: float, remark: str = "") -> None:
+    failed_s = site.client.failed_s(since)
+    TABLE[event][site.wrapped] = f"{failed_s:.1f} s{remark}"
+    ensure(failed_s < limit_s, f"{event}: requests have failed for {failed_s:.1f} s")
+
+
+def ensure_helm_fails(change: Callable[[], object]) -> None:
+    since = now()
+    try:
+        change()
+    except RuntimeError as error:
+        ensure(now() - since > GIVE_UP_S, error)
+    else:
+        raise AssertionError("Helm reports success")
+
+
+def failing_upgrade(site: Website, version: str) -> None:
+    ensure_helm_fails(lambda: site.upgrade(version, *site.usual_flags(), timeout_s=GIVE_UP_S))
+
+
+def ensure_old_pods_serve(site: Website, version: str, old: set[str]) -> None:
+    site.client.await_only(version)
+    staying = {pod["metadata"]["name"] for pod in site.place.pods() if is_ready(pod) and "deletionTimestamp" not in pod["metadata"]}
+    ensure(staying == old, f"the ready Pods are {staying}, not {old}")
+
+
+def await_startups(site: Website, version: str, count: int) -> None:
+    wait_for(lambda: len(site.started_in(version)) >= count, f"version {version} to start", PATIENCE_S, 0.5)
+
+
+def ready_pods(site: Website) -> set[str]:
+    return {pod["metadata"]["name"] for pod in site.place.pods() if is_ready(pod)}
+
+
+def worker_metric(site: Website, pod: str) -> list[str]:
+    address = site.place.get("api/v1", f"pods/{pod}")["status"]["podIP"]
+    metrics = command(site.place.node.tools / "bin/busybox", "wget", "-Y", "off", "-qO-", f"http://{address}:14040/metrics")
+    return re.findall(r"^leasehold_worker_ready\S* (\S+)$", metrics, re.MULTILINE)
+
+
+def good_rollout(site: Website, version: str, event: str) -> None:
+    """The new version starts once, and the old one does not start again."""
+    since, old_startups = now(), site.started_in("1")
+    site.upgrade(version, *site.usual_flags())
+    site.await_version(version)
+    note(site, event, since, BRIEF_S)
+    ensure(len(site.started_in(version)) == 1, f"the new version has started in {site.started_in(version)}")
+    ensure(site.started_in("1") == old_startups, f"the old version has started in {site.started_in('1')}")
+
+
+# ---- the stories ----------------------------------------------------------------------------------------------------
+
+
+def rollback(site: Website) -> None:
+    """Version 1 has worked, but no longer does."""
+    good_rollout(site, "2", "a good rollout")
+
+    old, since, startups = site.place.names(), now(), len(site.started_in("1"))
+    site.spoil("1")
+    ensure_helm_fails(lambda: site.helm("rollback", NAME, "1", "--wait", f"--timeout={GIVE_UP_S}s"))
+    await_startups(site, "1", startups + 1)
+    ensure_old_pods_serve(site, "2", old)
+    note(site, "a rollback to a version that no longer gets ready", since, DEADLINE_S, ", Helm fails")
+
+
+def exits(site: Website) -> None:
+    old, since = site.place.names(), now()
+    failing_upgrade(site, "exits")
+    await_startups(site, "exits", 1)
+    time.sleep(max(0.0, since + WATCH_S - now()))
+    ensure_old_pods_serve(site, "1", old)
+
+    trials = len(site.started_in("exits"))
+    note(site, "a new version exits", since, BRIEF_S, ", Helm fails" + (f", trials: {trials}" if site.wrapped else ""))
+    ensure(trials == 1 or not site.wrapped, f"it was tried in {site.started_in('exits')}")
+
+
+def other_container(site: Website) -> None:
+    """No trial begins until a later version repairs that container."""
+    def with_probe(program: str) -> list[Object]:
+        return [{"name": "other", "image": "any-image:1.0", "command": ["sh", "-c", "trap exit TERM; sleep 9999 & wait"],
+                 "readinessProbe": {"exec": {"command": [program]}, "periodSeconds": 5, "timeoutSeconds": 5}}]
+
+    old, since = site.place.names(), now()
+    site.values["containers"] = with_probe("false")
+    failing_upgrade(site, "2")
+    ensure_old_pods_serve(site, "1", old)
+    note(site, "another container of the new Pod never gets ready", since, BRIEF_S, ", Helm fails")
+    ensure(not site.wrapped or not site.started_in("2"), f"it was tried in {site.started_in('2')}")
+
+    site.values["containers"] = with_probe("true")
+    good_rollout(site, "3", "the next rollout repairs that container")
+
+
+def never_ready(site: Website) -> None:
+    """The startup probe passes at once, and would have allowed five minutes."""
+    old, since = site.place.names(), now()
+    site.values["startupProbe"] = STARTUP_PROBE
+    site.spoil("2")
+    failing_upgrade(site, "2")
+    await_startups(site, "2", 1)
+    ensure_old_pods_serve(site, "1", old)
+    note(site, "a new worker passes a startup probe of 300 s, but never gets ready", since, DEADLINE_S, ", Helm fails")
+
+
+def unready(site: Website) -> None:
+    """Kubernetes shows that the worker is not ready. After a reinstall, the proof in the old Lease does not hide this."""
+    pods, since = site.place.names(), now()
+    leader = site.started_in("1")[-1]
+    ensure(not site.wrapped or worker_metric(site, leader) == ["1"], "the metric does not show a ready worker")
+    site.spoil("1")
+    wait_for(lambda: ready_pods(site) == pods - {leader}, lambda: f"only {leader} to be unready; ready are {ready_pods(site)}", PATIENCE_S, 0.3)
+    shown = f"{site.replicas - 1}/{site.replicas} after {now() - since:.0f} s"
+    ensure(not site.wrapped or worker_metric(site, leader) == ["0"], "the metric does not show an unready worker")
+    TABLE["the worker fails its readiness probe"][site.wrapped] = shown + (", the metric is 0" if site.wrapped else "")
+    site.repair("1")
+    site.await_version("1")
+
+    site.helm("uninstall", NAME)
+    wait_for(lambda: not site.place.pods(), "the Pods to end", PATIENCE_S, 0.5)
+    site.spoil("1")
+    startups = len(site.started_in("1"))
+    failing_upgrade(site, "1")
+    await_startups(site, "1", startups + 1)
+    ensure(not ready_pods(site), f"{ready_pods(site)} are ready")
+    TABLE["a reinstall of a version that no longer gets ready"][site.wrapped] = f"0/{site.replicas}, Helm fails"
+
+
+STORIES: tuple[Story, ...] = (rollback, exits, other_container, unready, never_ready)
+
+
+# ---- the run --------------------------------------------------------------------------------------------------------
+
+
+def play(story: Story, wrapped: bool, place: Place) -> None:
+    with Website(place, wrapped) as site:
+        story(site)
+
+
+def stories() -> dict[str, Playable]:
+    return {f"clients_{story.__name__}_{side}": functools.partial(play, story, wrapped) for story in STORIES for side, wrapped in SIDES.items()}
+
+
+def print_table() -> None:
+    print(f"| event: time in which requests fail | {' | '.join(SIDES)} |\n|---|---|---|")
+    for event, results in sorted(TABLE.items()):
+        print(f"| {event} | {' | '.join(results.get(wrapped, '') for wrapped in SIDES.values())} |")
+    print(f"load average {os.getloadavg()[0]:.1f} on {os.cpu_count()} cores", flush=True)
