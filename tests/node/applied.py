@@ -54,7 +54,7 @@ def life(place: Place, kind: str) -> None:
         inject_and_apply(place, manifest(place, kind, version), *options)
         place.kubectl("rollout", "status", f"{kind}/{NAME}", "--timeout=180s")
         ensure(app.settled(replicas) == place.holder(NAME), "the worker's Pod does not hold the lock")
-    ensure(len(app.workers()) >= 3, app.workers())
+    ensure(len(app.workers()) >= 4, app.workers())
 
     gap = app.kill_leader()
     ensure(gap < SOON_S, f"nobody worked for {gap:.1f} s")

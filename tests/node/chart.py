@@ -48,14 +48,14 @@ def noted_stop_ms(release: Release) -> int:
 
 
 def convert(release: Release) -> None:
-    """One command wraps the running application, with its own image and probes. A second one adds standbys, and the worker goes on."""
+    """One command wraps the running application, with its own image and probes. A second one adds standbys, which is a rollout."""
     since = now()
     release.upgrade("1", *release.post_renderer(), *(["--server-side=false"] if release.helm_version == 4 else []))
     release.await_startup(since)
     leader = release.settled(1)
     ensure(release.place.holder(NAME) == leader, f"{leader} does not hold the lock")
     release.roll_out("1")
-    ensure(len(release.startups(since)) == 1, release.workers())
+    ensure(len(release.startups(since)) == 2, release.workers())
     note(release, "converting it, and adding standbys", summary(release, since))
 
 

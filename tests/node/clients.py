@@ -48,18 +48,17 @@ def failing_upgrade(site: Website, version: str) -> None:
     ensure_helm_fails(lambda: site.upgrade(version, *site.usual_flags(), timeout_s=GIVE_UP_S))
 
 
+def ready_pods(site: Website) -> set[str]:
+    return {pod["metadata"]["name"] for pod in site.place.pods() if is_ready(pod) and "deletionTimestamp" not in pod["metadata"]}
+
+
 def ensure_old_pods_serve(site: Website, version: str, old: set[str]) -> None:
     site.client.await_only(version)
-    staying = {pod["metadata"]["name"] for pod in site.place.pods() if is_ready(pod) and "deletionTimestamp" not in pod["metadata"]}
-    ensure(staying == old, f"the ready Pods are {staying}, not {old}")
+    wait_for(lambda: ready_pods(site) == old, lambda: f"{old} to be ready, not {ready_pods(site)}", PATIENCE_S, 0.5)
 
 
 def await_startups(site: Website, version: str, count: int) -> None:
     wait_for(lambda: len(site.started_in(version)) >= count, f"version {version} to start", PATIENCE_S, 0.5)
-
-
-def ready_pods(site: Website) -> set[str]:
-    return {pod["metadata"]["name"] for pod in site.place.pods() if is_ready(pod)}
 
 
 def worker_metric(site: Website, pod: str) -> list[str]:
@@ -163,7 +162,8 @@ STORIES: tuple[Story, ...] = (rollback, exits, other_container, unready, never_r
 
 
 def play(story: Story, wrapped: bool, place: Place) -> None:
-    with Website(place, wrapped) as site:
+    site = Website(place, wrapped)
+    with site.in_use():
         story(site)
 
 

@@ -80,20 +80,21 @@ EVENTS = {"network": network, "power": power}  # the second node does not return
 
 def play(node: Node, event: str) -> None:
     """The workers run on the second node, and the standbys and the clients on the first."""
-    places = [Place(node, f"{event}-{side}") for side in SIDES]
+    sites = [Website(Place(node, f"{event}-{side}"), wrapped) for side, wrapped in SIDES.items()]
     with contextlib.ExitStack() as stack:
         try:
             with cordoned(node, "node-1"):
-                sites = [stack.enter_context(Website(place, wrapped)) for place, wrapped in zip(places, SIDES.values())]
+                for site in sites:
+                    stack.enter_context(site.in_use())
             with cordoned(node, SECOND):
                 for site in sites:
                     move_standbys(site)
             EVENTS[event](node, sites)
         except Exception:
-            print(*(place.describe() for place in places), sep="\n", flush=True)
+            print(*(site.place.describe() for site in sites), sep="\n", flush=True)
             raise
-    for place in places:
-        place.clear()
+    for site in sites:
+        site.place.clear()
 
 
 def main() -> int:

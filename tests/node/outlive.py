@@ -180,7 +180,7 @@ STORIES: tuple[Story, ...] = (nothing_else, lost_heir, lost_leader, lonely_leade
 
 # An old Pod gets TERM only when this file exists. So a story decides in which order the Pods end, however busy the machine is.
 GATE = "/dev/shm/end"
-# As in a rollback, new Pods need no trial. Otherwise the old leader would hand over before its Pod ends.
+# New Pods have the revision of the leader, so they need no trial. Otherwise the old leader would hand over before its Pod ends.
 PROVEN = {"name": "LEASEHOLD_POD_REVISION", "value": "proven"}
 DRAINS = {"name": "WORKER", "value": "--ignore-term"}
 

@@ -2,9 +2,11 @@
 from __future__ import annotations
 
 import concurrent.futures
+import contextlib
 import http.client
 import itertools
 import threading
+from collections.abc import Iterator
 from typing import NamedTuple
 
 from application import NAME, Release
@@ -91,15 +93,16 @@ class Website(Release):
                 "        {{- range .Values.containers }}\n        - {{ toJson . }}\n        {{- end }}\n")
         template.write_text(template.read_text().replace(volumes, more + volumes))
 
-    def __enter__(self) -> Website:
-        """Installs version 1."""
+    @contextlib.contextmanager
+    def in_use(self) -> Iterator[None]:
+        """Installs version 1, and lets the client ask."""
         self.upgrade("1", *self.usual_flags())
         self.client = Client(self.place.field(f"service/{NAME}", "{.spec.clusterIP}"))
-        self.await_version("1")
-        return self
-
-    def __exit__(self, *unused: object) -> None:
-        self.client.ended.set()
+        try:
+            self.await_version("1")
+            yield
+        finally:
+            self.client.ended.set()
 
     def usual_flags(self) -> list[str]:
         return self.post_renderer(f"--replicas={self.replicas}", f"--container={NAME}") if self.wrapped else []
