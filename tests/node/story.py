@@ -29,7 +29,7 @@ class Played:
             ensure(not place.overlap(), f"two Pods worked at once: {place.overlap()}")
             print(f"ok   {self.name} ({now() - place.since:.0f} s)", flush=True)
             self.failure = ""
-        except Exception:  # noqa: BLE001 - the other stories go on
+        except Exception as error:  # noqa: BLE001 - the other stories go on
             self.failure = f"{traceback.format_exc()}\n{place.describe()}"
-            print(f"FAIL {self.name}", flush=True)
+            print(f"FAIL {self.name}: {error}", flush=True)
         place.clear()
