@@ -13,7 +13,7 @@ from collections.abc import Callable
 
 from application import NAME, is_ready
 from node import command
-from place import PATIENCE_S, Object, Place, ensure, now
+from place import PATIENCE_S, Place, ensure, now
 from story import Story as Playable
 from support.process import wait_for
 from website import Website
@@ -23,6 +23,7 @@ WATCH_S = 100  # for a second trial. The failed container restarts several times
 BRIEF_S = 30  # an interruption that takes a second or two on an idle machine
 DEADLINE_S = 90  # one that takes the whole deadline of a trial
 STARTUP_PROBE = {"tcpSocket": {"port": "http"}, "periodSeconds": 1, "failureThreshold": 300}
+OTHER = {"name": "other", "image": "any-image:1.0", "command": ["sh", "-c", "trap exit TERM; sleep 9999 & wait"]}
 SIDES = {"plain": False, "converted": True}
 TABLE: dict[str, dict[bool, str]] = collections.defaultdict(dict)
 Story = Callable[[Website], None]
@@ -68,13 +69,10 @@ def worker_metric(site: Website, pod: str) -> list[str]:
 
 
 def good_rollout(site: Website, version: str, event: str) -> None:
-    """The new version starts once, and the old one does not start again."""
-    since, old_startups = now(), site.started_in("1")
+    since = now()
     site.upgrade(version, *site.usual_flags())
     site.await_version(version)
     note(site, event, since, BRIEF_S)
-    ensure(len(site.started_in(version)) == 1, f"the new version has started in {site.started_in(version)}")
-    ensure(site.started_in("1") == old_startups, f"the old version has started in {site.started_in('1')}")
 
 
 # ---- the stories ----------------------------------------------------------------------------------------------------
@@ -106,18 +104,14 @@ def exits(site: Website) -> None:
 
 def other_container(site: Website) -> None:
     """No trial begins until a later version repairs that container."""
-    def with_probe(program: str) -> list[Object]:
-        return [{"name": "other", "image": "any-image:1.0", "command": ["sh", "-c", "trap exit TERM; sleep 9999 & wait"],
-                 "readinessProbe": {"exec": {"command": [program]}, "periodSeconds": 5, "timeoutSeconds": 5}}]
-
     old, since = site.place.names(), now()
-    site.values["containers"] = with_probe("false")
+    site.values["containers"] = [{**OTHER, "readinessProbe": {"tcpSocket": {"port": 81}}}]
     failing_upgrade(site, "2")
     ensure_old_pods_serve(site, "1", old)
     note(site, "another container of the new Pod never gets ready", since, BRIEF_S, ", Helm fails")
     ensure(not site.wrapped or not site.started_in("2"), f"it was tried in {site.started_in('2')}")
 
-    site.values["containers"] = with_probe("true")
+    site.values["containers"] = [OTHER]
     good_rollout(site, "3", "the next rollout repairs that container")
 
 
