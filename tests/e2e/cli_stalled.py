@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import json
+import time
 
 from e2e.cli_world import PATIENCE, Workers
 from support.process import wait_for
@@ -32,6 +33,17 @@ class Stalled(Workers):
         self.assertEqual(self.run_worker("new", "false", flags=("--revision", "two")).wait(PATIENCE), 1)
         self.works("old", self.events("new")[-1]["boottime_ns"])
         self.assertIn("if such Pods remain, roll back, or for another trial delete one or run `leasehold transfer g POD -n default`", self.hints("g"))
+
+    def test_a_failed_trial_is_shown_for_a_day(self) -> None:
+        self.lead("old", "one")
+        lease = self.lease("g")
+        annotations = lease["metadata"]["annotations"]
+        tried = [{"revision": name, "trials": 1, "at": int(time.time() - hours * 3600) * 1000} for name, hours in (("three", 23), ("two", 25))]
+        annotations["leasehold.dev/proofs"] = json.dumps({**json.loads(annotations["leasehold.dev/proofs"]), "tried": tried})
+        self.put_lease("copy", lease["spec"], annotations)
+        trials = json.loads(self.leasehold("status", "copy", "-o", "json").stdout)["trials"]
+        self.assertEqual([trial["revision"] for trial in trials], ["three"])
+        self.assertNotIn("revision two", self.hints("copy"))
 
     def test_a_running_trial_needs_no_command(self) -> None:
         self.run_worker("new", flags=("--revision", "two", "--healthy-after", "10m"))

@@ -1,7 +1,6 @@
 /* `leasehold status`: prints the present leaders. */
 #include <inttypes.h>
 #include <jansson.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/time.h"
@@ -396,9 +395,8 @@ static int await_record(struct session *s, leasehold_group *g, const struct argu
     if (!first.size)
         return session_complain_of_time(s);
     row->observed = false;
-    if (row->heir_lease_ns)
-        return EXIT_OK; /* explain_silence() says more */
-    cli_log("status", "saw neither a renewal nor the end of the lease within --timeout; the validity comes from the timestamp");
+    if (!row->heir_lease_ns) /* otherwise explain_silence() says more */
+        cli_log("status", "saw neither a renewal nor the end of the lease within --timeout; the validity comes from the timestamp");
     return EXIT_OK;
 }
 
@@ -489,9 +487,7 @@ int cli_status(struct arguments *a)
     if (a->operands_count > 1 || a->rest)
         return flags_refuse(a, "takes one GROUP, or -A, or neither");
     int slots = 0;
-    if (!flags_number(a, FLAG_SLOTS, SLOTS_MAX, &slots))
-        return EXIT_USAGE;
-    if (!patience_read(a, FLAG_TIMEOUT, TIMEOUT_NS, &p))
+    if (!flags_number(a, FLAG_SLOTS, SLOTS_MAX, &slots) || !patience_read(a, FLAG_TIMEOUT, TIMEOUT_NS, &p))
         return EXIT_USAGE;
     if (a->operands_count == 0)
         return status_of_all(a, &p);

@@ -16,7 +16,7 @@
 #include "wire/status.h"
 #include "settings/locks.h"
 
-enum { LIST_ITEMS_MAX = 100000, LIST_RESTARTS_MAX = 3 };
+enum { LIST_ITEMS_MAX = 100000, LIST_RESTARTS_MAX = 3, LIST_FAILED_TRIAL_MS = 24 * 3600 * 1000 };
 /* Number of objects on a page. Even if each object has the largest possible size (256 KiB of annotations, and 1 MiB of data in a
  * ConfigMap), a page is much smaller than the limit of api.c for one answer. */
 enum { LIST_LEASES_A_PAGE = 100, LIST_CONFIGMAPS_A_PAGE = 20 };
@@ -105,6 +105,11 @@ void list_read_revisions(const struct dialect *dialect, const json_t *object, st
     dialect->read(object, row->group, &r);
     revisions_read(dialect, object, row->group, &row->revisions);
     row->holder = rollout_holder(&row->revisions, &r);
+
+    struct revision_list *tried = &row->revisions.tried; /* the oldest comes last */
+    int64_t shown_from_ms = row->holder == ROLLOUT_PROVEN ? now_wall_us() / 1000 - LIST_FAILED_TRIAL_MS : 0;
+    while (tried->count > 0 && tried->items[tried->count - 1].at_ms && tried->items[tried->count - 1].at_ms < shown_from_ms)
+        tried->count--;
 }
 
 void list_heirs_text(const json_t *heirs, char ret[LIST_HEIRS_MAX])

@@ -28,7 +28,7 @@ struct list_row {
     struct waiting waiting;
 };
 
-/* Reads what the object says about revisions. */
+/* Reads what the object says about revisions. Under a proven leader, omits the trials that began more than a day ago. */
 void list_read_revisions(const struct dialect *dialect, const json_t *object, struct list_row *row);
 
 /* Reads what the object says about the last run of a job. */
