@@ -32,7 +32,7 @@ class Stalled(Workers):
         self.lead("old", "one")
         self.assertEqual(self.run_worker("new", "false", flags=("--revision", "two")).wait(PATIENCE), 1)
         self.works("old", self.events("new")[-1]["boottime_ns"])
-        self.assertIn("if such Pods remain, roll back, or for another trial delete one or run `leasehold transfer g POD -n default`", self.hints("g"))
+        self.assertIn("if such Pods remain, roll back, or for another trial delete one or run `leasehold transfer g --to POD -n default`", self.hints("g"))
 
     def test_a_failed_trial_is_shown_for_a_day(self) -> None:
         self.lead("old", "one")

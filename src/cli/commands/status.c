@@ -236,7 +236,7 @@ static void explain_trials(const struct list_row *row)
         cli_log("status", "%s: any standby Pods of revision %s are not ready, since its worker has not been healthy (trial %d: %s)",
                 row->group, r->name, r->trials, trial_state(row, r));
         if (strcmp(trial_state(row, r), "running") != 0)
-            cli_log("status", "if such Pods remain, roll back, or for another trial delete one or run `%s transfer %s POD -n %s`",
+            cli_log("status", "if such Pods remain, roll back, or for another trial delete one or run `%s transfer %s --to POD -n %s`",
                     program_name, row->group, row->namespace_);
     }
 }
