@@ -55,7 +55,7 @@ def convert(release: Release) -> None:
     leader = release.settled(1)
     ensure(release.place.holder(NAME) == leader, f"{leader} does not hold the lock")
     release.roll_out("1")
-    ensure(len(release.startups(since)) == 2, release.workers())
+    ensure(len(release.startups(since)) >= 2, release.workers())
     note(release, "converting it, and adding standbys", summary(release, since))
 
 

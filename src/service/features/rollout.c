@@ -286,10 +286,11 @@ static void on_pod(void *user, const struct transport_answer *a)
     leasehold_group *g = user;
     json_t *pod = NULL;
     g->rollout->pod_call = NULL;
-    if (a->outcome != TRANSPORT_ANSWERED)
+    bool may_pass = a->outcome != TRANSPORT_ANSWERED || a->status == 429 || a->status == 503 || a->status == 504;
+    if (may_pass)
         return;
 
-    /* After an error, what was known before holds. The feature notice warns of a Pod that cannot be patched. */
+    /* After another error, what was known before holds. The feature notice warns of a Pod that cannot be patched. */
     if (a->status == 200 && object_parse(a->body, a->body_size, &pod) == 0)
         rollout_see_others(rollout_of(g), own_pod_others(pod), service_now(g->service).boot_ns);
     rollout_of(g)->awaits_pod = false;
@@ -319,7 +320,8 @@ static void read_pod(leasehold_group *g)
                                          .limit_ns = limit_ns,
                                          .priority = TRANSPORT_PRIORITY_OTHER,
                                          .deadline = time_after(now, limit_ns) };
-    r->awaits_pod = r->awaits_pod || !r->reads_pod_from_ns;
+    bool is_outdated = !r->reads_pod_from_ns || now.boot_ns - r->reads_pod_from_ns > r->settings.lease_ns;
+    r->awaits_pod = r->awaits_pod || is_outdated;
     r->reads_pod_from_ns = now.boot_ns + POD_PAUSE_NS;
     service_start(g->service, &request, &handler, g, &g->rollout->pod_call);
 }

@@ -4,6 +4,7 @@
 
 enum {
     US_PER_MS = 1000,
+    LONG_AGO_MS = 1,                 /* a Unix time before the creation of any Pod */
     LEARNED_STARTUP_MAX_MS = 600000, /* the default of progressDeadlineSeconds */
     STOP_RESERVE_MS = 400,           /* as the election adds to the stops that it has measured itself */
 };
@@ -33,17 +34,22 @@ static bool is_held_by_own_revision(const struct rollout *r, const struct rollou
 
 /* ---- what a candidate learns ---- */
 
-/* A holder without a time of its own is healthy as of its record. Any other event has happened before the present term. */
-static void complete_times(struct revisions *note, const struct record *record)
+/* A holder without a time of its own is healthy as of its record. A holder of an earlier release has dropped any other missing time. */
+static void complete_times(struct revisions *note, const struct record *record, const struct revisions *before)
 {
     for (struct revision *p = note->proven.items; p < note->proven.items + note->proven.count; p++) {
+        const struct revision *known = revisions_find(&before->proven, p->name);
         bool holds = rollout_holder(note, record) == ROLLOUT_PROVEN && strcmp(p->name, note->revision) == 0;
-        if (!p->at_ms)
-            p->at_ms = (holds ? record->renew_us : record->acquire_us) / US_PER_MS;
+        if (!p->at_ms && holds)
+            p->at_ms = record->renew_us / US_PER_MS;
+        else if (!p->at_ms)
+            p->at_ms = known ? known->at_ms : LONG_AGO_MS;
     }
-    for (struct revision *t = note->tried.items; t < note->tried.items + note->tried.count; t++)
+    for (struct revision *t = note->tried.items; t < note->tried.items + note->tried.count; t++) {
+        const struct revision *known = revisions_find(&before->tried, t->name);
         if (!t->at_ms)
-            t->at_ms = record->acquire_us / US_PER_MS;
+            t->at_ms = known && known->trials == t->trials ? known->at_ms : record->acquire_us / US_PER_MS;
+    }
 }
 
 /* Call it before `lock` gets the record and the note. */
@@ -98,9 +104,10 @@ static void learn_durations(struct rollout *r, const struct revision_list *prove
 void rollout_see(struct rollout *r, struct rollout_lock *lock, const struct record *record, const struct revisions *note, uint64_t nonce)
 {
     notice_events(r, lock, record, note);
+    struct revisions before = lock->note;
     lock->record = *record;
     lock->note = *note;
-    complete_times(&lock->note, record);
+    complete_times(&lock->note, record, &before);
     compare_times(r, lock);
     learn_durations(r, &note->proven);
 
@@ -249,7 +256,7 @@ static void write_proof(const struct rollout *r, struct revision own, int64_t no
     if (is_healthy(r, now_ns))
         drop(&note->tried, own.name);
     else
-        own.at_ms = time_max(r->healthy_at_ms, 1);
+        own.at_ms = time_max(r->healthy_at_ms, LONG_AGO_MS);
     put_first(&note->proven, &own);
 }
 

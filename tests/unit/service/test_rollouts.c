@@ -303,6 +303,18 @@ static void a_proven_pod_is_ready_while_its_worker_starts(void **state)
     assert_false(rollout_serves(&r, 3 * NS_PER_S));
 }
 
+/* An earlier release drops the times of the note, and its release has a new acquireTime. */
+static void a_proof_without_a_time_does_not_count(void **state)
+{
+    struct rollout r = { .settings = { .revision = "new", .created_us = 100000000 } };
+    struct rollout_lock lock = { .was_tried = false };
+    const struct record released = { .kind = RECORD_EMPTIED, .acquire_us = 200000000, .renew_us = 200000000 };
+    const struct revisions note = { .revision = "old", .proven = { .items = { { .name = "old" }, { .name = "new" } }, .count = 2 } };
+    (void)state;
+    rollout_see(&r, &lock, &released, &note, 1);
+    assert_false(r.is_proven);
+}
+
 struct scenario {
     void (*play)(struct pods *p);
 };
@@ -350,6 +362,7 @@ int main(void)
         SCENARIO(the_proof_outlasts_the_note),
         SCENARIO(containers_restart_in_an_outage),
         SCENARIO(the_stop_time_is_inherited),
+        cmocka_unit_test(a_proof_without_a_time_does_not_count),
         cmocka_unit_test(the_deadline_follows_the_start),
         cmocka_unit_test(a_proven_pod_is_ready_while_its_worker_starts),
         cmocka_unit_test(the_stop_timeout_has_bounds),
