@@ -13,7 +13,7 @@ from collections.abc import Callable
 
 from application import NAME, is_ready
 from node import command
-from place import PATIENCE_S, Place, ensure, now
+from place import PATIENCE_S, Object, Place, ensure, now
 from story import Story as Playable
 from support.process import wait_for
 from website import Website
@@ -23,7 +23,6 @@ WATCH_S = 100  # for a second trial. The failed container restarts several times
 BRIEF_S = 30  # an interruption that takes a second or two on an idle machine
 DEADLINE_S = 90  # one that takes the whole deadline of a trial
 STARTUP_PROBE = {"tcpSocket": {"port": "http"}, "periodSeconds": 1, "failureThreshold": 300}
-OTHER = {"name": "other", "image": "any-image:1.0", "command": ["sh", "-c", "trap exit TERM; sleep 9999 & wait"]}
 SIDES = {"plain": False, "converted": True}
 TABLE: dict[str, dict[bool, str]] = collections.defaultdict(dict)
 Story = Callable[[Website], None]
@@ -104,14 +103,18 @@ def exits(site: Website) -> None:
 
 def other_container(site: Website) -> None:
     """No trial begins until a later version repairs that container."""
+    def probed_at(port: int) -> list[Object]:
+        return [{"name": "other", "image": "any-image:1.0", "command": ["sh", "-c", "trap exit TERM; httpd -f -p 81 & wait"],
+                 "readinessProbe": {"tcpSocket": {"port": port}, "periodSeconds": 2, "timeoutSeconds": 3}}]
+
     old, since = site.place.names(), now()
-    site.values["containers"] = [{**OTHER, "readinessProbe": {"tcpSocket": {"port": 81}}}]
+    site.values["containers"] = probed_at(82)
     failing_upgrade(site, "2")
     ensure_old_pods_serve(site, "1", old)
     note(site, "another container of the new Pod never gets ready", since, BRIEF_S, ", Helm fails")
     ensure(not site.wrapped or not site.started_in("2"), f"it was tried in {site.started_in('2')}")
 
-    site.values["containers"] = [OTHER]
+    site.values["containers"] = probed_at(81)
     good_rollout(site, "3", "the next rollout repairs that container")
 
 
