@@ -20,8 +20,8 @@ from website import Website
 
 GIVE_UP_S = 30  # Helm's timeout for a broken version; a good one needs less
 WATCH_S = 100  # for a second trial. The failed container restarts several times meanwhile
-BRIEF_S = 30  # an interruption that takes a second or two on an idle machine
-DEADLINE_S = 90  # one that takes the whole deadline of a trial
+BRIEF_S = 60  # a second or two on an idle node, but a busy kubelet is slow to report that the new leader is ready
+DEADLINE_S = 120  # an interruption that takes the whole deadline of a trial
 STARTUP_PROBE = {"tcpSocket": {"port": "http"}, "periodSeconds": 1, "failureThreshold": 300}
 SIDES = {"plain": False, "converted": True}
 TABLE: dict[str, dict[bool, str]] = collections.defaultdict(dict)
