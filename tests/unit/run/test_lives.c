@@ -138,7 +138,9 @@ static void begin_fault(struct strike *s)
     if (!pod)
         return;
 
-    *s = (struct strike){ .fault = one_in(4) ? EVICTION : 1 + below(FAULTS - 1), .pod = pod, .number = pod->number, .node = pod->node };
+    *s = (struct strike){
+        .fault = one_in(4) ? EVICTION : (enum fault)(1 + below(FAULTS - 1)), .pod = pod, .number = pod->number, .node = pod->node
+    };
     s->change_ms = k->stage.now_ms + (s->fault <= EVICTION ? 0 : some_ms(80 * SECOND));
     cluster_tell(k, "!!!! %s %s, until %lld", pod->name, fault_names[s->fault], (long long)s->change_ms);
     counts[FAULTS_BEGUN]++;
@@ -200,7 +202,7 @@ static bool has_pods(const struct version *v)
 
 static enum flaw some_flaw(void)
 {
-    return 1 + below(k->has_other_container ? FLAWS - 1 : NEVER_READY);
+    return (enum flaw)(1 + below(k->has_other_container ? FLAWS - 1 : NEVER_READY));
 }
 
 static struct version *new_version(enum flaw flaw)
