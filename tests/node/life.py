@@ -291,6 +291,7 @@ def named(stories: list[Played], *beginnings: str) -> list[Played]:
 def play(node: Node, stories: list[Played], outage_s: float) -> None:
     began = time.monotonic()
     node.kubectl("apply", "-f", REPOSITORY / "deploy/stay-wrapped-policy.yaml")  # it holds for all stories, and must disturb none
+    node.request("GET", "/openapi/v2", timeout_s=PATIENCE_S)  # the first answer can take a busy server longer than kubectl waits
     node.start_proxy()
     with concurrent.futures.ThreadPoolExecutor(AT_ONCE) as pool:
         list(pool.map(Played.go_on, stories))
