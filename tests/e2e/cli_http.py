@@ -99,7 +99,7 @@ class Http(World):
         deploy = pathlib.Path(__file__).resolve().parents[2] / "deploy"
         key = self.folder / "key"
         key.write_text("0123456789abcdef")
-        _, port = self.served("candidate", "g", "--identity", "a", "--outlive", "1h", "--outlive-key-file", key)
+        _, port = self.served("run", "g", "--identity", "a", "--outlive", "1h", "--outlive-key-file", key, rest=("--", "sleep", "1000"))
         served = set(re.findall(r"^# TYPE (\S+)", get(port, "/metrics")[1], re.M))
         dashboard = json.loads((deploy / "grafana-dashboard.json").read_text())
         asked = [target["expr"] for panel in dashboard["panels"] for target in panel["targets"]]
