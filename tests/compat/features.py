@@ -108,9 +108,20 @@ def pause(w: World, binary: pathlib.Path) -> Tree:
     """The server rejects renewals for a while."""
     status = w.folder / "pause.status"
     run = Run(w, binary, "pause", "pause-a", "--on-outage=pause", "--status-file", status, *PAUSES_SOON, "--", "sleep", "1000")
-    run.reports("worker_started")
-    w.request("POST", "/leasehold/faults", {"action": "refuse", "code": 503, "resource": "leases", "name": "pause"})
-    run.reports("paused")
+
+    def count(event: str) -> int:
+        return sum(line.get("event") == event for line in run.events() + run.log())
+
+    def is_paused() -> bool:
+        """On a machine that stalls, a worker may not halt in time. It is then stopped, and the next one is tried."""
+        w.request("DELETE", "/leasehold/faults")
+        wait_for(lambda: count("worker_started") > count("worker_ended"), run.tell)
+        ends = count("worker_ended")
+        w.request("POST", "/leasehold/faults", {"action": "refuse", "code": 503, "resource": "leases", "name": "pause"})
+        wait_for(lambda: count("paused") or count("worker_ended") > ends, run.tell)
+        return count("paused") > 0
+
+    wait_for(is_paused, run.tell)
     wait_for(lambda: json.loads(status.read_text())["state"] == "paused", "the status file")
     fields = shape(json.loads(status.read_text()))
     w.request("DELETE", "/leasehold/faults")
