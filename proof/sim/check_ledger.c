@@ -124,6 +124,11 @@ static void received(struct judge *j, const struct fact *f)
     if (shown && shown == reader->witness.newest && f->sent < f->at) /* a read shows that the conflict was with a known version */
         reader->witness.had_conflict = false;
 
+    /* A restore gives an acquiring write a second version. A term that begins on that one follows all terms in between. */
+    bool is_own_acquisition = is_of(reader, f->after) && f->after->mark.token == 0;
+    if (is_own_acquisition && shown > reader->first_version)
+        reader->first_version = shown;
+
     bool is_first = !reader->witness.knows;
     witness_receive(&reader->witness, f->sent, f->at, f->after, &f->version);
     note_withdrawals(j, &reader->witness);
