@@ -459,7 +459,8 @@ class Threads(Package):
             self.assertEqual((event.kind, event.group, event.holder), (leasehold.EventKind.LEADER_CHANGED, "reports", "first"))
             self.end(self.dev)
             with self.assertLogs("leasehold", "WARNING") as logs:
-                next(event for event in second if event.kind == leasehold.EventKind.WARNING)
+                # A request that was under way fails with other words.
+                next(event for event in second if event.kind == leasehold.EventKind.WARNING and "cannot be reached" in event.text)
             self.assertIn("cannot be reached", logs.output[-1])
 
     def test_values(self) -> None:
