@@ -16,11 +16,13 @@ from injected import application, inject, pod_of
 from routes import get, metrics
 from shapes import Tree, merge, shape
 from support.candidate import json_lines, run_command
-from support.process import kill_at_one_blow, wait_for, whole_lines
+from support.process import PATIENCE_S, kill_at_one_blow, wait_for, whole_lines
 from support.server import free_port, free_ports
 from world import Started, World
 
 LONG = ("--lease-duration", "10m", "--renew-deadline", "5m", "--renew-interval", "1s", "--retry-period", "1s")
+# A leader that has handed over campaigns again after some retry periods. With these times, the standby cannot be too slow.
+HANDS_OVER = (*LONG[:-1], "30s")
 PAUSES_SOON = ("--lease-duration", "10m", "--renew-deadline", "2s", "--renew-interval", "500ms", "--retry-period", "500ms")
 BY_CHANCE = ("log", "warning", "server_unreachable", "server_reachable")
 PREPARES = 'env >{0}.prepares; token=$({1} wait-turn) || exit 9; echo "$token" >{0}.token; exec sleep 1000'
@@ -112,18 +114,20 @@ def pause(w: World, binary: pathlib.Path) -> Tree:
     def count(event: str) -> int:
         return sum(line.get("event") == event for line in run.events() + run.log())
 
-    def is_paused() -> bool:
+    def paused_status() -> Any:
+        found = json.loads(status.read_text())
+        return found if found["state"] == "paused" else None
+
+    def try_to_pause() -> Any:
         """On a machine that stalls, a worker may not halt in time. It is then stopped, and the next one is tried."""
         w.request("DELETE", "/leasehold/faults")
-        wait_for(lambda: count("worker_started") > count("worker_ended"), run.tell)
         ends = count("worker_ended")
+        wait_for(lambda: count("worker_started") > ends, run.tell)
         w.request("POST", "/leasehold/faults", {"action": "refuse", "code": 503, "resource": "leases", "name": "pause"})
-        wait_for(lambda: count("paused") or count("worker_ended") > ends, run.tell)
-        return count("paused") > 0
+        wait_for(lambda: paused_status() or count("worker_ended") > ends, run.tell)
+        return paused_status()
 
-    wait_for(is_paused, run.tell)
-    wait_for(lambda: json.loads(status.read_text())["state"] == "paused", "the status file")
-    fields = shape(json.loads(status.read_text()))
+    fields = shape(wait_for(try_to_pause, run.tell, timeout_s=3 * PATIENCE_S))
     w.request("DELETE", "/leasehold/faults")
     run.reports("resumed")
     run.reports("worker_resumed")
@@ -151,9 +155,9 @@ def status_of(w: World, binary: pathlib.Path, group: str) -> Any:
 def revision(w: World, binary: pathlib.Path) -> Tree:
     """One revision is proven, and the trial of the next one fails."""
     good, bad = free_ports(2)
-    Run(w, binary, "revision", "revision-a", "--revision=good", "--healthy-after=200ms", f"--http=127.0.0.1:{good}", *LONG, "--", "sleep", "1000")
+    Run(w, binary, "revision", "revision-a", "--revision=good", "--healthy-after=200ms", f"--http=127.0.0.1:{good}", *HANDS_OVER, "--", "sleep", "1000")
     wait_for(lambda: get(f"http://127.0.0.1:{good}/readyz")[0] == 200, "the proof")
-    words = ("--revision=bad", f"--http=127.0.0.1:{bad}", *LONG, "--", "false")
+    words = ("--revision=bad", f"--http=127.0.0.1:{bad}", *HANDS_OVER, "--", "false")
     code = Run(w, binary, "revision", "revision-b", *words).process.wait(60)
     wait_for(lambda: status_of(w, binary, "revision").get("revision") == "good", "the proven revision to lead again")
 

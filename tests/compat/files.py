@@ -18,6 +18,8 @@ from support.process import wait_for
 
 KEY = "quarkus.camel.cluster.kubernetes"
 COLLECTIONS = {"lease": "/apis/coordination.k8s.io/v1/namespaces/default/leases", "configmap": "/api/v1/namespaces/default/configmaps"}
+# After `resign`, the old leader stays away for the retry period. That must outlast a stall of the machine.
+TIMES = ("--lease-duration", "45s", "--renew-deadline", "30s", "--renew-interval", "3s", "--retry-period", "10s")
 # Each file, and the lock that it names.
 FILES = {
     f"{KEY}.resource-name=x\n{KEY}.resource-type=Lease": ("lease", "x-g"),
@@ -42,7 +44,8 @@ class Group:
     def roll_out(self, version: Version, resigns: bool = False) -> None:
         """Starts a candidate. When it knows the leader, ends the one before it."""
         number = len(self.candidates)
-        command = run_command(version.leasehold, "g", f"c{number}", self.w.folder, "--config", self.file, worker=(self.new.build / "stamper", self.stamps.path))
+        command = run_command(version.leasehold, "g", f"c{number}", self.w.folder, "--config", self.file, *TIMES,
+                              worker=(self.new.build / "stamper", self.stamps.path))
         self.candidates.append(Started(self.w, f"c{number}", command, stderr=self.w.log))
         self.candidates[-1].sees("new_leader")
         if resigns:

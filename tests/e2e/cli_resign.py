@@ -94,7 +94,8 @@ class Resign(World):
                 self.assertIsNone(self.token(lock))
 
     def test_a_leader_without_any_other_candidate(self):
-        self.stand("lease", "g", "only")
+        """The lock is free for a retry period. The command must see that, also on a busy machine."""
+        self.stand("lease", "g", "only", (*LONG_FOR_RESIGN[:-1], "8s"))
         wait_for(lambda: self.leader("lease", "g") == "only", "a leader")
         result = self.leasehold("resign", "g")
         self.assertEqual((result.returncode, result.stdout), (0, "only\n"))

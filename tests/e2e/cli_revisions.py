@@ -8,7 +8,7 @@ import re
 import subprocess
 
 import pytest
-from e2e.cli_world import PATIENCE, Workers
+from e2e.cli_world import LONG_FOR_RESIGN, PATIENCE, Workers
 from support.process import wait_for
 
 NEVER_READY = ("--readiness-probe", json.dumps({"exec": {"command": ["false"]}, "periodSeconds": 1, "failureThreshold": 1}),
@@ -16,6 +16,11 @@ NEVER_READY = ("--readiness-probe", json.dumps({"exec": {"command": ["false"]}, 
 
 
 class Revisions(Workers):
+    def setUp(self) -> None:
+        super().setUp()
+        if not self.is_timed:
+            self.times = LONG_FOR_RESIGN
+
     def start(self, name: str, *flags: str, command: tuple[str, ...] = ()) -> subprocess.Popen[bytes]:
         with open(self.folder / f"{name}.log", "w") as log:
             return self.run_worker(name, *command, flags=("--http", "127.0.0.1:0", *flags), stderr=log)

@@ -4,7 +4,7 @@ from __future__ import annotations
 import json
 import time
 
-from e2e.cli_world import PATIENCE, Workers
+from e2e.cli_world import LONG_FOR_RESIGN, PATIENCE, Workers
 from support.process import wait_for
 
 PODS = "/api/v1/namespaces/default/pods"
@@ -12,6 +12,10 @@ HASH, REVISION = "pod-template-hash", "controller-revision-hash"
 
 
 class Stalled(Workers):
+    def setUp(self) -> None:
+        super().setUp()
+        self.times = LONG_FOR_RESIGN
+
     def lead(self, pod: str, revision: str) -> None:
         self.run_worker(pod, flags=("--revision", revision, "--healthy-after", "200ms"))
         self.works(pod)
@@ -27,6 +31,10 @@ class Stalled(Workers):
         done = self.leasehold("status", *words)
         self.assertEqual(done.returncode, 0, done.stderr)
         return str(done.stderr)
+
+    def hint_about_pods(self, *words: str) -> str:
+        """`status` leaves it out if the list of Pods is late."""
+        return wait_for(lambda: self.hints(*words), "a hint")
 
     def test_a_failed_trial_names_the_ways_on(self) -> None:
         self.lead("old", "one")
@@ -63,7 +71,7 @@ class Stalled(Workers):
         self.put_pod("my-app-7d4b9c-ccccc", {HASH: "7d4b9c"})
         hint = ("leasehold status: g: Pod my-app-7d4b9c-bbbbb of another revision is not ready; "
                 "`kubectl logs --all-containers my-app-7d4b9c-bbbbb -n default` says why\n")
-        self.assertEqual((self.hints("g"), self.hints(), self.hints("g", "-o", "json")), (hint, hint, ""))
+        self.assertEqual((self.hint_about_pods("g"), self.hint_about_pods(), self.hints("g", "-o", "json")), (hint, hint, ""))
 
         self.fault(action="refuse", code=403, resource="pods")
         self.assertEqual((self.hints("g"), self.hints()), ("", ""))
@@ -73,4 +81,4 @@ class Stalled(Workers):
         self.put_pod("app-db-0", {REVISION: "app-db-7d4b9c"})
         self.assertEqual(self.hints("g"), "")
         self.put_pod("app-10", {REVISION: "app-7d4b9c"}, "Pending")
-        self.assertIn("`kubectl describe pod app-10 -n default` says why", self.hints("g"))
+        self.assertIn("`kubectl describe pod app-10 -n default` says why", self.hint_about_pods("g"))
