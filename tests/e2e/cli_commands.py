@@ -336,7 +336,7 @@ class Commands(World):
     def test_settings_come_from_flags_then_environment_then_file(self):
         self.use_default_times()
         config = self.folder / "settings"
-        config.write_text("# a comment\nidentity = from-file\nlease-duration = 6s\nrenew-deadline = 3s\nretry-period = 500ms\n")
+        config.write_text("# a comment\nidentity = from-file\nlease-duration = 60s\nrenew-deadline = 30s\nstop-timeout = 500ms\nretry-period = 500ms\n")
         self.environment.update(LEASEHOLD_CONFIG=str(config), LEASEHOLD_PORT="tcp://10.0.0.1:80", LEASEHOLD_SERVICE_HOST="10.0.0.1")
         for name, flags, environment in (("from-file", [], {}), ("from-environment", [], {"LEASEHOLD_IDENTITY": "from-environment"}),
                                          ("from-flag", ["--identity", "from-flag"], {"LEASEHOLD_IDENTITY": "from-environment"})):
@@ -345,7 +345,7 @@ class Commands(World):
             process = self.spawn(LEASEHOLD, "candidate", name, *flags, "-o", "json", stdout=open(path, "w"))
             event = wait_for(lambda: self.saw(lambda: json_lines(path), "started_leading"), f"{name} to lead")
             self.assertEqual(event["identity"], name)
-            self.assertEqual(self.lease(name)["spec"]["leaseDurationSeconds"], 6)
+            self.assertEqual(self.lease(name)["spec"]["leaseDurationSeconds"], 60)
             process.terminate()
             process.wait(20)
 

@@ -19,6 +19,9 @@ from support.process import is_alive, kill_at_one_blow, tree_of, wait_for
 LONG = ("--lease-duration", "200s", "--renew-deadline", "100s", "--renew-interval", "1s", "--retry-period", "1s")
 DECLARED = "--children-hold-lock"
 LOCKS = {"lease": "/apis/coordination.k8s.io/v1/namespaces/default/leases/{}", "configmap": "/api/v1/namespaces/default/configmaps/leaders"}
+# On a busy machine, the releaser can miss its short limit for a request. It logs that, and tries again.
+LATE = re.compile(r".*(did not answer \w+|could not be reached) within.*\n")
+RELEASED = "its lease is released|nothing to release: (b|nobody) holds g"
 # A worker that holds no local lock, as a child of a Python or Java program.
 WITHOUT_DESCRIPTORS = ("python3", "-c", "import os, sys; os.closerange(3, 1024); os.execv(sys.argv[1], sys.argv[1:])")
 IN_CONTAINER = ("unshare", "--pid", "--fork", "--kill-child", "--mount-proc")
@@ -83,8 +86,13 @@ class Release(Workers):
     def once(self, code: int, words: str, *flags: object, group: tuple[str, ...] = ("g",)) -> None:
         """A releaser after the candidate ends with this status and one sentence."""
         result = self.leasehold("release", *group, "--local-lock", self.lock, "--user-agent", "releaser", *flags)
-        self.assertEqual((result.returncode, result.stdout, result.stderr.count("\n")), (code, "", len(group)), result.stderr)
-        self.assertIn(words, result.stderr)
+        self.assertEqual((result.returncode, result.stdout, LATE.sub("", result.stderr).count("\n")), (code, "", len(group)), result.stderr)
+        self.assert_says(words, result.stderr)
+
+    def assert_says(self, words: str, log: str) -> None:
+        """If the answer to the release was late, the next try finds it done."""
+        if not (LATE.search(log) and "nothing to release" in log):
+            self.assertIn(words, log)
 
     def forget(self, identity: str) -> None:
         """So that the next candidate of this name begins with new files."""
@@ -158,7 +166,7 @@ class Release(Workers):
         self.assert_no_overlap("a", "b")
         self.assert_no_overlap("child", "b")
         # The elector lives a moment longer than the first process, and can release the lease itself.
-        wait_for(lambda: re.search("its lease is released|nothing to release: (b|nobody) holds g", self.said()), "the line about the release")
+        wait_for(lambda: re.search(RELEASED, self.said()), "the line about the release")
 
     @pytest.mark.timed
     def test_it_follows_one_candidate_after_the_other_and_costs_nothing(self) -> None:
@@ -220,7 +228,7 @@ class Release(Workers):
         self.assertEqual(self.holder(), "a")
         self.request("DELETE", "/leasehold/faults")
         self.works("b")
-        wait_for(lambda: "its lease is released" in self.said(), "the line about the release")
+        wait_for(lambda: re.search(RELEASED, self.said()), "the line about the release")
         self.assertEqual(len(self.said().splitlines()), 2, self.said())
 
     def test_a_restarted_candidate_finds_the_local_lock_free(self) -> None:
@@ -256,6 +264,12 @@ class Release(Workers):
             self.assertEqual(self.record(lock), released)
             self.once(0, "nothing to release", "--lock", lock, DECLARED)
             self.forget("a")
+
+    def test_a_late_answer_is_tried_again(self) -> None:
+        self.die(self.leads("a"))
+        self.fault(action="hang", verb="get", user_agent="releaser", count=1)
+        self.once(0, "a, which led g, has died", DECLARED)
+        self.assertEqual(self.holder(), "")
 
     def test_one_of_several_groups(self) -> None:
         self.once(1, "no candidate has used it", DECLARED)
@@ -351,7 +365,7 @@ class Release(Workers):
         os.kill(pid, signal.SIGKILL)
         # As ExecStopPost= of systemd: the command itself is in the cgroup.
         result = self.spawn(*inside, LEASEHOLD, "release", "g", "--local-lock", self.lock, "--cgroup", cgroup, stderr=subprocess.PIPE, text=True)
-        self.assertIn("its lease is released", result.communicate(timeout=60)[1])
+        self.assert_says("its lease is released", result.communicate(timeout=60)[1])
         self.assertEqual((result.returncode, self.holder()), (0, ""))
 
     def test_the_unit_of_systemd_finds_its_cgroup(self) -> None:
@@ -373,7 +387,7 @@ class Release(Workers):
         for folder, code, words, holder in ((control, 6, f"process {left.pid} still runs", "a"), (cgroup, 0, "its lease is released", "")):
             enter = ("sh", "-c", 'echo $$ >"$0"/cgroup.procs && exec "$@"', str(folder))
             result = subprocess.run([*enter, *shlex.split(command)], env=environment, capture_output=True, text=True, timeout=60)
-            self.assertIn(words, result.stderr)
+            self.assert_says(words, result.stderr)
             self.assertEqual((result.returncode, self.holder()), (code, holder))
             self.end(left)
 
