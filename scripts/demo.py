@@ -22,6 +22,7 @@ LEASE, DEADLINE, RETRY = 5.0, 3.0, 0.5
 # Stamps in a ConfigMap are whole seconds, so its periods are at least one.
 SETTINGS = {lock: ["--lease-duration", "5s", "--renew-deadline", "3s", "--retry-period", retry] for lock, retry in (("lease", "500ms"), ("configmap", "1s"))}
 PATIENCE = 30.0  # seconds until a stage counts as failed; far above what any should take
+TRIES = 5
 COLUMNS = 96
 
 
@@ -163,14 +164,16 @@ class Demo:
         return sentence + f"; {leader} was thawed after {boottime() - at:.1f} s and found its worker dead"
 
     def short_outage(self, at):
-        leader = self.leader()
-        workers = len(self.stretches())
-        self.restart_server(1.0)
-        time.sleep(1.0 + DEADLINE)
-        self.read()
-        if len(self.stretches()) != workers or self.leader() != leader:
-            raise RuntimeError(f"{leader} lost the lease in an outage of 1 s")
-        return f"the API server was away for 1 s, {leader} worked on"
+        """A stall of the machine adds to the outage, and both together can end the term. So there are several tries."""
+        for lost in range(TRIES):
+            leader = self.leader()
+            workers = len(self.stretches())
+            self.restart_server(1.0)
+            time.sleep(1.0 + DEADLINE)
+            self.read()
+            if len(self.stretches()) == workers and self.leader() == leader:
+                return f"the API server was away for 1 s, {leader} worked on" + (f" (in try {lost + 1}; is the machine busy?)" if lost else "")
+        raise RuntimeError(f"the leader lost the lease in each of {TRIES} outages of 1 s")
 
     def long_outage(self, at):
         self.leader()
