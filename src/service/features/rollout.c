@@ -181,12 +181,14 @@ static enum rollout_turn requested_turn(const leasehold_group *g, const json_t *
     return handover_is_to(&h, g->identity) ? ROLLOUT_FIRST : ROLLOUT_LAST;
 }
 
-/* Returns how long to leave the lock to others. Within a retry period, even a candidate without a watch finds that it is free. */
+/* Returns how long to leave the lock to others. Within a retry period, even a candidate without a watch finds that it is free. Among those
+ * that go last, a proven candidate comes before an unproven one. */
 static int64_t wait_ns_of(const leasehold_group *g, enum rollout_turn turn)
 {
     const struct record *record = &g->rollout->lock.record;
     int64_t free_in_ns = record->kind == RECORD_HELD ? time_from_ms(record_short_lease_ms(record)) : 0;
-    return turn == ROLLOUT_LAST ? time_sum(free_in_ns, election_settings_longest_retry_ns(election_settings(&g->election))) : 0;
+    int64_t retry_ns = election_settings_longest_retry_ns(election_settings(&g->election));
+    return turn == ROLLOUT_LAST ? time_sum(free_in_ns, rollout_of(g)->is_proven ? retry_ns : 2 * retry_ns) : 0;
 }
 
 static void hold_off(leasehold_group *g, int64_t ns, bool is_next)

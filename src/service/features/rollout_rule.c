@@ -7,6 +7,7 @@ enum {
     LONG_AGO_MS = 1,                 /* a Unix time before the creation of any Pod */
     LEARNED_STARTUP_MAX_MS = 600000, /* the default of progressDeadlineSeconds */
     STOP_RESERVE_MS = 400,           /* as the election adds to the stops that it has measured itself */
+    UNREADY_MIN_MS = 4000,           /* the kubelet needs three failed probes, and `inject` sets one each second */
 };
 
 static int trials_of(const struct revisions *note, const char *revision)
@@ -129,6 +130,8 @@ static void follow(int64_t *since_ns, bool holds, int64_t now_ns)
 
 void rollout_see_worker(struct rollout *r, struct rollout_worker worker, int64_t now_ns)
 {
+    if (r->worker.passes && !worker.passes)
+        r->unready_until_ns = now_ns + UNREADY_MIN_MS * NS_PER_MS;
     r->worker = worker;
     r->was_ready = worker.runs && (r->was_ready || worker.is_ready);
     follow(&r->started_since_ns, worker.has_started, now_ns);
@@ -217,8 +220,9 @@ static bool is_late(const struct rollout *r, int64_t now_ns)
 
 bool rollout_serves(const struct rollout *r, int64_t now_ns)
 {
+    /* A failure restarts the time until the proof. The kubelet must notice it, so that minReadySeconds restarts, too. */
     if (!r->is_proven)
-        return r->worker.passes;
+        return r->worker.passes && now_ns >= r->unready_until_ns;
 
     /* While its worker starts, the missing label keeps requests away. An unready Pod would be the first that a rollout deletes. */
     bool starts = !r->was_ready && !is_late(r, now_ns);

@@ -44,6 +44,7 @@ struct rollout {
     int64_t term_began_ns;    /* of the last term, with any lock */
     int64_t started_since_ns; /* worker.has_started; 0: it is false */
     int64_t passes_since_ns;  /* worker.passes; 0: it is false */
+    int64_t unready_until_ns; /* on trial, after worker.passes has become false */
     bool was_ready;           /* the present worker */
 
     /* The other containers of its Pod. A Service reaches the worker only while they are ready. */

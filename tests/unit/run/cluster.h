@@ -51,7 +51,9 @@ struct pod {
 
     /* What the kubelet knows. */
     bool is_set_up, is_status_stale;
-    int64_t set_up_ms; /* when it makes the volumes */
+    int64_t set_up_ms;  /* when it makes the volumes */
+    bool are_all_ready; /* its containers */
+    int64_t changed_ms; /* when that last changed, as ready_since_ms */
     int64_t probe_ms, kill_ms;
     int probe_failures, other_ready_ms;
     struct container main, other;

@@ -143,14 +143,21 @@ static void lose_power(struct cluster *k, struct pod *pod)
     pod->is_status_stale = true;
 }
 
+/* The kubelet notes the time of a change even if it cannot report it. */
+static void follow_readiness(struct cluster *k, struct pod *pod)
+{
+    bool are_ready = pod->main.is_ready && (pod->other.is_ready || !k->has_other_container);
+    if (are_ready != pod->are_all_ready)
+        pod->changed_ms = (k->stage.now_ms + pod->node->offset_ms) / SECOND * SECOND;
+    pod->are_all_ready = are_ready;
+}
+
 static void report(struct cluster *k, struct pod *pod)
 {
-    bool is_ready = pod->main.is_ready && (pod->other.is_ready || !k->has_other_container);
-    if (is_ready != pod->is_ready) {
-        cluster_tell(k, "%s is %s", pod->name, is_ready ? "Ready" : "not Ready");
-        pod->is_ready = is_ready;
-        pod->ready_since_ms = (k->stage.now_ms + pod->node->offset_ms) / SECOND * SECOND;
-    }
+    if (pod->are_all_ready != pod->is_ready)
+        cluster_tell(k, "%s is %s", pod->name, pod->are_all_ready ? "Ready" : "not Ready");
+    pod->is_ready = pod->are_all_ready;
+    pod->ready_since_ms = pod->changed_ms;
     if (pod->is_status_stale)
         pod_object_write_status(k, pod);
     pod->is_status_stale = false;
@@ -183,6 +190,7 @@ void kubelet_step(struct cluster *k, struct pod *pod)
     if (pod->is_set_up)
         run_main(k, pod);
 
+    follow_readiness(k, pod);
     if (reaches_server)
         report(k, pod);
     if (reaches_server && pod->is_deleted)

@@ -20,8 +20,9 @@ static void derive_bounds(struct promises *p)
     struct bounds *b = &p->bounds;
     b->label_ms = (int64_t)(2 * PROBE_FAILURES + 1) * PROBE_PERIOD_MS; /* first the probe of `run` fails, then that of the kubelet */
     b->renew_ms = 2 * renew_ms;
+    b->reconnect_ms = election_settings_patience_ns(e) / NS_PER_MS + retry_ms;
     b->settle_ms = e->lease_duration_ns / NS_PER_MS;
-    b->failover_ms = lease_ms + 2 * retry_ms + start_ms;
+    b->failover_ms = lease_ms + 3 * retry_ms + start_ms;
     b->trial_ms = deadline_ms + 2 * renew_ms + 2 * retry_ms;
     b->rollout_ms = b->trial_ms + b->failover_ms;
     command_line_free(&line);
@@ -32,7 +33,8 @@ void promises_open(struct promises *p, struct cluster *k, long counts[COUNTS])
     *p = (struct promises){ .cluster = k, .counts = counts };
     derive_bounds(p);
     for (int i = 0; i < VERSIONS_MAX; i++)
-        p->versions[i] = (struct version_history){ .healthy_ms = LONG_AGO, .tried_ms = LONG_AGO };
+        p->versions[i] =
+            (struct version_history){ .healthy_ms = LONG_AGO, .tried_ms = LONG_AGO, .noted_ms = LONG_AGO, .deleted_ms = LONG_AGO };
 
     int ahead_ms = 0, behind_ms = 0;
     for (int i = 0; i < NODES; i++) {
@@ -136,7 +138,7 @@ static void check_availability(struct promises *p, const struct pod *pod)
     h->was_available = true;
 
     int64_t age_ms = pod->created_ms - past_of(p, pod->version)->healthy_ms;
-    bool has_waited_too_little = h->is_on_trial && pod->node->offset_ms < 0;
+    bool has_waited_too_little = !is_proven(pod) && pod->node->offset_ms < 0;
     if (age_ms <= CLUSTER_STEP_MS)
         return;
     if (!cluster_reaches_server(p->cluster, pod->node))
@@ -175,7 +177,11 @@ static bool has_standby(struct promises *p, int group)
         int64_t other_ms = p->cluster->has_other_container ? pod->other.start_ms + pod->other_ready_ms + p->bounds.renew_ms : 0;
         int64_t since_ms = time_max(time_max(pod->node->silent_ms, pod->main.start_ms), other_ms);
         bool has_settled = now(p) - since_ms >= p->bounds.settle_ms;
-        if (pod->version == p->groups[group].serving && is_fit(p, pod) && has_settled && group_of(pod) < 0)
+
+        /* The lease of a lost leader begins for each candidate when it first sees the last record. */
+        int64_t watches_ms = time_max(pod->node->silent_ms + p->bounds.reconnect_ms, pod->main.start_ms);
+        bool is_in_time = has_settled && watches_ms + p->bounds.renew_ms <= p->groups[group].heard_ms;
+        if (pod->version == p->groups[group].serving && is_fit(p, pod) && is_in_time && group_of(pod) < 0)
             return true;
     }
     return false;
@@ -285,7 +291,40 @@ static void follow_term(struct promises *p, const struct pod *pod)
         p->groups[group].serving = pod->version;
         p->groups[group].proven_transitions = transitions_of(pod);
     }
+    if (group >= 0 && cluster_reaches_server(p->cluster, pod->node))
+        p->groups[group].heard_ms = now(p);
+    if (pod->is_deleted)
+        past->deleted_ms = now(p);
     h->group = group;
+}
+
+static void follow_note(struct promises *p, const struct place *place, struct revisions *note)
+{
+    struct cluster *k = p->cluster;
+    struct revisions before = *note;
+    struct world *w = host_enter(k->stage.server);
+    revisions_read(place->dialect, server_lock(w, place), place->group, note);
+    host_leave(w);
+
+    for (int i = 0; i < k->version_count; i++) {
+        const struct revision *tried = revisions_find(&note->tried, k->versions[i].name);
+        const struct revision *known = revisions_find(&before.tried, k->versions[i].name);
+        if (tried && (!known || known->trials != tried->trials))
+            p->versions[i].noted_ms = now(p);
+    }
+}
+
+/* A term can begin and end within one step. Then only the lock shows its trial. */
+static void follow_notes(struct promises *p)
+{
+    struct cluster *k = p->cluster;
+    EACH_POD (pod, k) {
+        if (!pod->copy->runs || p->read_version == k->stage.checked_version)
+            continue;
+        p->read_version = k->stage.checked_version;
+        for (int i = 0; i < k->groups; i++)
+            follow_note(p, &pod->copy->places[i], &p->groups[i].note);
+    }
 }
 
 /* ---- a Ready Pod with the label works ---- */
@@ -380,14 +419,16 @@ bool promises_excuse_wait(struct promises *p)
     if (!is_good_rollout(p) || k->is_server_down)
         return false;
     struct version_history *past = past_of(p, k->target);
-    if (!past->is_spoiled || now(p) - past->tried_ms < p->bounds.settle_ms)
+    int64_t tried_ms = time_max(past->tried_ms, past->noted_ms), struck_ms = time_max(p->disturbed_ms, past->deleted_ms);
+    bool was_cut_short = tried_ms > past->tried_ms && struck_ms >= tried_ms - CLUSTER_STEP_MS;
+    if (!(past->is_spoiled || was_cut_short) || now(p) - tried_ms < p->bounds.settle_ms)
         return false;
 
     bool waits = false;
     EACH_POD (pod, k) {
         if (pod->version != k->target || pod->is_deleted)
             continue;
-        if (group_of(pod) >= 0 || pod->created_ms > past->tried_ms + p->skew_ms)
+        if (group_of(pod) >= 0 || pod->created_ms > tried_ms + p->skew_ms)
             return false;
         waits = waits || !is_proven(pod);
     }
@@ -419,6 +460,7 @@ void promises_check(struct promises *p, bool has_fault)
     if (k->is_server_down)
         p->event_ms = now(p);
 
+    follow_notes(p);
     EACH_POD (pod, k) {
         struct pod_history *h = history_of(p, pod);
         if (h->number != pod->number)

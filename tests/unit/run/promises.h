@@ -1,18 +1,20 @@
 /* What `leasehold run --revision` promises to the operator of a cluster (cluster.h), checked after each step. The bounds follow from the
- * settings of `run`. An excuse stands for a limit that the manual names, and is counted. */
+ * settings of `run`. Only a limit that the manual names is excused, and each excuse is counted. */
 #ifndef LEASEHOLD_TESTS_UNIT_RUN_PROMISES_H
 #define LEASEHOLD_TESTS_UNIT_RUN_PROMISES_H
 
 #include "cluster.h"
 #include "counts.h"
+#include "wire/revisions.h"
 
 struct bounds {
-    int64_t label_ms;    /* a Pod that reaches the server shows that its worker does not work */
-    int64_t renew_ms;    /* a standby has received another record */
-    int64_t settle_ms;   /* a candidate has caught up after its start or an outage */
-    int64_t failover_ms; /* a standby serves after the last event */
-    int64_t trial_ms;    /* a broken version has given way, and the next worker serves */
-    int64_t rollout_ms;  /* a good rollout has made its next step */
+    int64_t label_ms;     /* a Pod that reaches the server shows that its worker does not work */
+    int64_t renew_ms;     /* a standby has received another record */
+    int64_t reconnect_ms; /* a candidate notices that an outage has ended */
+    int64_t settle_ms;    /* a candidate has caught up after its start or an outage */
+    int64_t failover_ms;  /* a standby serves after the last event */
+    int64_t trial_ms;     /* a broken version has given way, and the next worker serves */
+    int64_t rollout_ms;   /* a good rollout has made its next step */
 };
 
 struct pod_history {
@@ -27,12 +29,16 @@ struct version_history {
     int64_t healthy_ms, tried_ms; /* when a worker was last healthy, and when the last trial began */
     int64_t passed_ms;            /* when a trial last passed */
     bool is_spoiled;              /* a fault or a deletion has struck during that trial */
+    int64_t noted_ms;             /* when a lock last noted a trial, also one that ended before its worker started */
+    int64_t deleted_ms;           /* when a Pod was last being deleted */
 };
 
 struct group_history {
     const struct version *serving; /* of the last proven leader */
     int64_t proven_transitions;    /* of the lock, while that one had it */
     int64_t holder;                /* the last leader, see process_of() */
+    int64_t heard_ms;              /* when a leader last reached the server */
+    struct revisions note;
 };
 
 struct promises {
@@ -42,10 +48,11 @@ struct promises {
     int skew_ms; /* between any two clocks, at most */
     bool is_broken;
 
-    int64_t rollout_ms;   /* when the present one began */
-    int64_t event_ms;     /* the last thing for which the candidates may need time */
-    int64_t served_ms;    /* when all groups were last served, or could not be */
-    int64_t disturbed_ms; /* when a fault last lasted */
+    int64_t rollout_ms;    /* when the present one began */
+    int64_t event_ms;      /* the last thing for which the candidates may need time */
+    int64_t served_ms;     /* when all groups were last served, or could not be */
+    int64_t disturbed_ms;  /* when a fault last lasted */
+    uint64_t read_version; /* of the store */
     bool is_complete, broken_leads;
     struct group_history groups[STAGE_GROUPS_MAX];
     struct pod_history pods[PODS_MAX];

@@ -356,18 +356,49 @@ static void rollouts_keep_their_promises(void **state)
 static void rare_lives_keep_them_too(void **state)
 {
     static const unsigned seeds[] = {
-        142,  /* another container never gets ready */
-        218,  /* the new leader is evicted while old Pods linger */
-        589,  /* the Pod that has requested a trial is deleted during the handover */
-        3467, /* with --slots, a worker on trial gets TERM just before it would be healthy */
-        6960, /* with --slots, a revision is proven while the leader of the other slot is lost */
-        8503, /* with --slots, the other slot becomes free during a trial */
+        142,   /* another container never gets ready */
+        589,   /* the Pod that has requested a trial is deleted during the handover */
+        3467,  /* with --slots, a worker on trial gets TERM just before it would be healthy */
+        6960,  /* with --slots, a revision is proven while the leader of the other slot is lost */
+        8503,  /* with --slots, the other slot becomes free during a trial */
+        22059, /* a worker on trial fails its probe for less time than the kubelet needs to notice */
+        26011, /* the same with --outlive */
+        30694, /* the same with clocks that differ */
+        31967, /* the same with a startup probe */
+        34034, /* the same with a startup probe and the label */
+        22791, /* with --slots, a standby reaches the server again only after the last record of a lost leader */
+        30062, /* the same without --slots */
+        23421, /* a Pod is deleted as it acquires the lock for a trial */
+        32926, /* a trial ends just before the Pod becomes available by a clock that is behind */
+        39483, /* a late Pod of the working version is lost in its trial, while Pods of a failed one linger */
     };
     (void)state;
     for (size_t i = 0; i < sizeof seeds / sizeof *seeds; i++) {
         live(seeds[i]);
         assert_false(life.promises.is_broken);
     }
+}
+
+/* The trial is long, so that the checker counts on the new standbys. */
+static void old_pods_do_not_follow_an_evicted_new_leader(void **state)
+{
+    (void)state;
+    life = (struct life){ .cluster = { .stage.seed = 1, .replicas = 3, .surge = 3, .groups = 1, .healthy_after_ms = 18 * SECOND } };
+    cluster_open(k);
+    promises_open(&life.promises, k, counts);
+    roll_out(new_version(NO_FLAW), "install of");
+    pass_rollout(90 * SECOND);
+    roll_out(new_version(NO_FLAW), "rollout of");
+    while (life.promises.groups[0].serving != k->target && step())
+        continue;
+    pass(2 * SECOND);
+
+    EACH_POD (pod, k)
+        if (pod->copy->elector.leading)
+            deployment_delete_pod(k, pod);
+    pass(5 * SECOND);
+    stage_close(&k->stage);
+    assert_false(life.promises.is_broken);
 }
 
 /* The lock of a lost leader sends no record, so the new Pods must learn at the other slot that they have had their trial. */
@@ -404,6 +435,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(rollouts_keep_their_promises),
         cmocka_unit_test(rare_lives_keep_them_too),
+        cmocka_unit_test(old_pods_do_not_follow_an_evicted_new_leader),
         cmocka_unit_test(a_tried_version_leaves_the_slot_of_a_lost_leader),
     };
     lives = argc > 1 ? (unsigned)strtoul(argv[1], NULL, 10) : LIVES_DEFAULT;
