@@ -42,6 +42,12 @@ class Stalled(Workers):
         self.works("old", self.events("new")[-1]["boottime_ns"])
         self.assertIn("if such Pods remain, roll back, or for another trial delete one or run `leasehold transfer g --to POD -n default`", self.hints("g"))
 
+    def test_the_transfer_names_the_lock(self) -> None:
+        for kind, named in (("lease", "--lock-name x"), ("configmap", "--lock configmap --lock-name x")):
+            lock = ("--lock", kind, "--lock-name", "x")
+            self.assertEqual(self.run_worker("new", "false", flags=("--revision", "two", *lock)).wait(PATIENCE), 1)
+            self.assertIn(f"`leasehold transfer g --to POD -n default {named}`", self.leasehold("status", "g", *lock).stderr)
+
     def test_a_failed_trial_is_shown_for_a_day(self) -> None:
         self.lead("old", "one")
         lease = self.lease("g")

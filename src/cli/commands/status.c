@@ -3,6 +3,7 @@
 #include <jansson.h>
 #include <string.h>
 
+#include "base/command_text.h"
 #include "base/time.h"
 #include "cli/commands/commands.h"
 #include "cli/common/api.h"
@@ -229,6 +230,16 @@ static void explain_wait(const struct list_row *row, const leasehold_options *o)
     cli_log("status", "if the last leader is dead, run `%s`", command);
 }
 
+static void suggest_transfer(const struct list_row *row)
+{
+    char words[MESSAGE_MAX] = "";
+    command_text_add(words, "transfer ", row->group);
+    command_text_add(words, " --to POD -n ", row->namespace_);
+    command_text_add(words, " --lock ", dialect_find(row->lock)->shared ? row->lock : "");
+    command_text_add(words, " --lock-name ", strcmp(row->name, row->group) != 0 ? row->name : "");
+    cli_log("status", "if such Pods remain, roll back, or for another trial delete one or run `%s %s`", program_name, words);
+}
+
 static void explain_trials(const struct list_row *row)
 {
     for (size_t i = 0; i < row->revisions.tried.count; i++) {
@@ -236,8 +247,7 @@ static void explain_trials(const struct list_row *row)
         cli_log("status", "%s: any standby Pods of revision %s are not ready, since its worker has not been healthy (trial %d: %s)",
                 row->group, r->name, r->trials, trial_state(row, r));
         if (strcmp(trial_state(row, r), "running") != 0)
-            cli_log("status", "if such Pods remain, roll back, or for another trial delete one or run `%s transfer %s --to POD -n %s`",
-                    program_name, row->group, row->namespace_);
+            suggest_transfer(row);
     }
 }
 
