@@ -162,6 +162,7 @@ struct judge {
     int64_t leader_by;
     int64_t first_leader;    /* when there was a leader for the first time after the end of all faults; -1: not yet */
     int64_t foreign_left_at; /* when an elector of another project last stopped leading; 0: never */
+    int64_t adrift_left_at;  /* when a leader with wrong clocks last reached its renew deadline */
     int64_t now;
     bool failed; /* a rule was broken: `first` and `message` describe the first violation */
     enum check_name first;

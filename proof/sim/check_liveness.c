@@ -11,10 +11,18 @@ static bool is_handing_over(const struct judge *j, int64_t now)
     return false;
 }
 
+/* After this event, the other candidates have the whole bound again. */
+static bool is_recent(const struct judge *j, int64_t event_at, int64_t now)
+{
+    return event_at > 0 && now - event_at < j->leader_by - j->healed_at;
+}
+
 void check_liveness(struct judge *j, const struct fact *f)
 {
     if (f->kind == FACT_STARTED || f->kind == FACT_STOP)
         j->ledger[f->who].resigned = f->kind == FACT_STOP && f->reason == ELECTION_REASON_RESIGNED;
+    if (f->kind == FACT_STOP && f->reason == ELECTION_REASON_RENEW_DEADLINE && j->ledger[f->who].adrift)
+        j->adrift_left_at = f->at;
     switch (f->kind) {
     case FACT_STARTED:
     case FACT_RESUMED:
@@ -46,11 +54,13 @@ void check_liveness(struct judge *j, const struct fact *f)
         j->first_leader = f->at;
     if (f->kind != FACT_END)
         return;
-    /* Camel's elector resigns after three conflicts in a row, even when there are no faults. The other candidates then have the whole
-     * bound again. */
-    bool just_left = j->foreign_left_at > 0 && f->at - j->foreign_left_at < j->leader_by - j->healed_at;
-    bool has_leader = anybody || (j->first_leader >= 0 && is_handing_over(j, f->at));
-    if ((!has_leader && !just_left) || j->first_leader > j->leader_by) {
+    /* Camel's elector resigns after three conflicts in a row, even when there are no faults. */
+    bool has_leader = anybody || (j->first_leader >= 0 && is_handing_over(j, f->at)) || is_recent(j, j->foreign_left_at, f->at);
+    /* A wrong clock can reach the renew deadline before the other clock reaches the renew interval. */
+    bool has_wrong_clock = j->first_leader >= 0 && is_recent(j, j->adrift_left_at, f->at);
+    if (!has_leader && has_wrong_clock)
+        check_excuse(j, CHECK_LIVENESS, LIMIT_WRONG_CLOCK);
+    if ((!has_leader && !has_wrong_clock) || j->first_leader > j->leader_by) {
         check_fail(j, CHECK_LIVENESS, SIM_NOBODY, "nobody leads within %.3f s of the end of all faults%s",
                    (double)(j->leader_by - j->healed_at) / 1e9, j->first_leader < 0 ? "" : ", only later or not for good");
         return;
