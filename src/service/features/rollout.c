@@ -108,6 +108,10 @@ static void explain(const struct rollout *r, const struct survey *s, char messag
     case ROLLOUT_LEADER_IS_FOREIGN:
         snprintf(why, size, "%.80s does not use Leasehold, and cannot hand over; stop it to begin the trial", holder);
         break;
+    case ROLLOUT_POD_IS_UNREADABLE:
+        snprintf(why, size, "cannot read this Pod, since the API server is busy or away; to begin the trial without that, run `%.700s`",
+                 transfer);
+        break;
     case ROLLOUT_POD_IS_UNFIT:
         snprintf(why, size, "waiting until the other containers of this Pod have been ready for %s; if they need the worker, run `%.700s`",
                  healthy, transfer);
@@ -261,8 +265,7 @@ static void end_overdue_trial(leasehold_group *g, json_t *object)
 {
     struct rollout_lock *lock = &g->rollout->lock;
     bool is_proven = rollout_of(g)->is_proven;
-    bool is_own = strcmp(lock->note.revision, rollout_of(g)->settings.revision) == 0;
-    if (is_proven && !is_own && can_take_over(g))
+    if (is_proven && !rollout_is_own_revision(rollout_of(g), lock) && can_take_over(g))
         handover_request(g, object, lock->record.mark.token, "the leader's revision has failed its trial");
 
     if (!is_proven && election_state(&g->election) == ELECTION_LEADER && lock->follows_without_revision) {
@@ -278,7 +281,7 @@ bool rollout_allows_preemption(const leasehold_group *g)
     const struct rollout *r = rollout_of(g);
     const struct rollout_lock *lock = &g->rollout->lock;
     bool has_revision = rollout_holder(&lock->note, &lock->record) > ROLLOUT_WITHOUT_REVISION;
-    return r->is_proven && (!has_revision || strcmp(lock->note.revision, r->settings.revision) == 0);
+    return r->is_proven && (!has_revision || rollout_is_own_revision(r, lock));
 }
 
 /* ---- the other containers of our Pod ---- */
@@ -289,6 +292,7 @@ static void on_pod(void *user, const struct transport_answer *a)
     json_t *pod = NULL;
     g->rollout->pod_call = NULL;
     bool may_pass = a->outcome != TRANSPORT_ANSWERED || a->status == 429 || a->status == 503 || a->status == 504;
+    rollout_of(g)->has_read_failed = may_pass;
     if (may_pass)
         return;
 

@@ -27,7 +27,7 @@ enum rollout_holder rollout_holder(const struct revisions *note, const struct re
     return note->is_overdue ? ROLLOUT_OVERDUE : ROLLOUT_ON_TRIAL;
 }
 
-static bool is_held_by_own_revision(const struct rollout *r, const struct rollout_lock *lock)
+bool rollout_is_own_revision(const struct rollout *r, const struct rollout_lock *lock)
 {
     bool has_revision = rollout_holder(&lock->note, &lock->record) > ROLLOUT_WITHOUT_REVISION;
     return has_revision && strcmp(lock->note.revision, r->settings.revision) == 0;
@@ -115,7 +115,7 @@ void rollout_see(struct rollout *r, struct rollout_lock *lock, const struct reco
     /* Another trial in between does not show that the older candidates are gone, but one of our revision has looked for them. */
     enum rollout_holder holder = rollout_holder(note, record);
     bool another_holds = record->kind == RECORD_HELD && !record_is_held_by(record, nonce);
-    bool has_looked = holder == ROLLOUT_OVERDUE && is_held_by_own_revision(r, lock);
+    bool has_looked = holder == ROLLOUT_OVERDUE && rollout_is_own_revision(r, lock);
     if (another_holds && holder <= ROLLOUT_WITHOUT_REVISION)
         lock->follows_without_revision = true;
     else if (another_holds && (holder == ROLLOUT_PROVEN || has_looked))
@@ -162,7 +162,7 @@ void rollout_begin_term(struct rollout *r, int64_t now_ns)
 enum rollout_obstacle rollout_obstacle(const struct rollout *r, const struct rollout_lock *lock, int64_t now_ns)
 {
     enum rollout_holder holder = rollout_holder(&lock->note, &lock->record);
-    bool is_own = is_held_by_own_revision(r, lock), is_held = lock->record.kind == RECORD_HELD;
+    bool is_own = rollout_is_own_revision(r, lock), is_held = lock->record.kind == RECORD_HELD;
     if (is_held && holder == ROLLOUT_ON_TRIAL)
         return is_own ? ROLLOUT_OWN_TRIAL : ROLLOUT_OTHER_TRIAL;
     if (is_held && is_own)
@@ -177,14 +177,14 @@ enum rollout_obstacle rollout_obstacle(const struct rollout *r, const struct rol
     if (lock->was_tried)
         return ROLLOUT_HAS_FAILED;
     if (r->awaits_pod)
-        return ROLLOUT_POD_IS_UNKNOWN;
+        return r->has_read_failed ? ROLLOUT_POD_IS_UNREADABLE : ROLLOUT_POD_IS_UNKNOWN;
     return now_ns < r->others_fit_at_ns ? ROLLOUT_POD_IS_UNFIT : ROLLOUT_NO_OBSTACLE;
 }
 
 bool rollout_steps_back(const struct rollout *r, const struct rollout_lock *lock)
 {
     enum rollout_holder holder = rollout_holder(&lock->note, &lock->record);
-    bool is_own = is_held_by_own_revision(r, lock);
+    bool is_own = rollout_is_own_revision(r, lock);
     if (!r->is_proven)
         return lock->was_tried;
 

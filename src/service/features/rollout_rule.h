@@ -49,6 +49,7 @@ struct rollout {
 
     /* The other containers of its Pod. A Service reaches the worker only while they are ready. */
     bool awaits_pod;           /* they matter, and are not known yet */
+    bool has_read_failed;      /* the last one, in a way that may pass */
     int64_t others_fit_at_ns;  /* they will have been ready for long enough; 0: there are none; INT64_MAX: one is not ready */
     int64_t reads_pod_from_ns; /* the next read; 0: there was none */
     int64_t other_restarts;    /* their sum */
@@ -85,6 +86,7 @@ enum rollout_obstacle {
     ROLLOUT_LOCK_IS_FREE,
     ROLLOUT_REQUEST_IS_UNHEARD, /* for a lease duration; the candidate repeats it */
     ROLLOUT_LEADER_IS_FOREIGN,
+    ROLLOUT_POD_IS_UNREADABLE,
     ROLLOUT_POD_IS_UNFIT,
     ROLLOUT_HAS_FAILED,
     ROLLOUT_IS_HELD_BACK,
@@ -99,6 +101,9 @@ enum rollout_turn { ROLLOUT_AS_USUAL = 0, ROLLOUT_FIRST, ROLLOUT_LAST };
 
 /* Describes the holder of a record, or the one that has released it. */
 enum rollout_holder rollout_holder(const struct revisions *note, const struct record *record);
+
+/* True if that holder has our revision. */
+bool rollout_is_own_revision(const struct rollout *r, const struct rollout_lock *lock);
 
 /* Learns from a record and its note, which were just received. `nonce` is that of our election. */
 void rollout_see(struct rollout *r, struct rollout_lock *lock, const struct record *record, const struct revisions *note, uint64_t nonce);

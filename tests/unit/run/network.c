@@ -43,13 +43,21 @@ static bool is_forbidden(const struct copy *c, const struct transport_call *call
     return false;
 }
 
+/* Returns the status with which the server rejects the call, or 0. */
+static int rejection_of(const struct copy *c, const struct transport_call *call)
+{
+    if (c->pod_status && strstr(call->path, "/pods/"))
+        return c->pod_status;
+    return is_forbidden(c, call) ? FORBIDDEN : 0;
+}
+
 static int start_call(void *member, const struct transport_request *request, const struct transport_handler *handler, void *user,
                       struct transport_call **ret_call)
 {
     const struct copy *c = copy_of(member);
     int error = world_transport.start(member, request, handler, user, ret_call);
     if (error == 0)
-        (*ret_call)->taken = !reaches_server(c) || is_forbidden(c, *ret_call);
+        (*ret_call)->taken = !reaches_server(c) || rejection_of(c, *ret_call);
     return error;
 }
 
@@ -102,9 +110,9 @@ static bool disturb(struct world *w, struct transport_call *call)
     if (call->expires_ns == LEASEHOLD_NEVER && call->taken) {
         answer.outcome = TRANSPORT_BROKEN;
         answer.status = 200;
-    } else if (is_forbidden(c, call)) {
+    } else if (rejection_of(c, call)) {
         answer.outcome = TRANSPORT_ANSWERED;
-        answer.status = FORBIDDEN;
+        answer.status = rejection_of(c, call);
     } else {
         return false;
     }

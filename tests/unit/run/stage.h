@@ -41,6 +41,7 @@ struct copy {
     bool is_keeper_stalled;     /* as by SIGSTOP */
     bool is_elector_stalled;    /* the same, so it is also cut from the server and its peers */
     const char *forbidden_lock; /* the server answers requests for this lock with 403; NULL: none */
+    int pod_status;             /* it answers requests for Pods with this status; 0: as usual */
 
     /* Read by the test. */
     bool runs;

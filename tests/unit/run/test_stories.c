@@ -4,10 +4,12 @@
 #include <signal.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <string.h>
 
 #include <cmocka.h>
 #include <leasehold/testing.h>
 
+#include "service/features/rollout.h"
 #include "stage.h"
 
 enum { S = 1000, AT_ONCE_MS = 2 * STAGE_STEP_MS, LEASE_MS = 15 * S, FAILOVER_MS = 21 * S, TERMINATED = 128 + SIGTERM };
@@ -318,6 +320,40 @@ static void a_worker_that_fails_its_check_proves_no_revision(void **state)
     EXPECT(a->elector.rollout.is_proven);
 }
 
+#define UNREADABLE_POD "cannot read this Pod"
+
+static int unreadable_pod_lines;
+
+static void count_unreadable_pod(const char *line)
+{
+    unreadable_pod_lines += strstr(line, UNREADABLE_POD) != NULL;
+}
+
+static void a_trial_waits_until_the_pod_can_be_read(void **state)
+{
+    static const int statuses[] = { 429, 503, 504 };
+    char why[MESSAGE_MAX];
+    (void)state;
+    stage.on_log = count_unreadable_pod;
+    lead(a, "g --revision old");
+    pass(10 * S);
+
+    leasehold_testing_put_pod(stage.server, "b", "app=g", true);
+    b->pod_status = statuses[0];
+    start(b, "g --revision new --label-pod role=leader");
+    for (size_t i = 0; i < sizeof statuses / sizeof *statuses; i++) {
+        b->pod_status = statuses[i];
+        pass(20 * S);
+        EXPECT(works(a) && !rollout_is_ready(b->elector.elections[0], true, why));
+        EXPECT(strstr(why, UNREADABLE_POD) && strstr(why, "`leasehold transfer g --to b"));
+    }
+    EXPECT(unreadable_pod_lines == 1);
+
+    b->pod_status = 0;
+    pass(10 * S);
+    EXPECT(works(b));
+}
+
 /* ---- --on-outage=pause ---- */
 
 static void the_frozen_leader_wins_against_a_standby(void **state)
@@ -587,6 +623,7 @@ int main(void)
         STORY(a_failed_probe_ends_the_run),
         STORY(only_a_ready_worker_has_the_label),
         STORY(a_worker_that_fails_its_check_proves_no_revision),
+        STORY(a_trial_waits_until_the_pod_can_be_read),
         STORY(the_frozen_leader_wins_against_a_standby),
         STORY(a_frozen_worker_is_killed_if_another_has_led),
         STORY(work_that_has_not_started_is_not_paused),
