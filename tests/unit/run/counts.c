@@ -19,6 +19,7 @@ const char *const count_names[COUNTS] = {
     [EXCUSED_SPOILED_TRIAL] = "excused: a fault has spoiled the trial, and the rollout waits for the operator",
     [EXCUSED_SILENT_NODE] = "excused: a Pod on trial becomes available, since its node cannot report",
     [EXCUSED_HEIR] = "excused: with --outlive, a superseded heir follows a lost leader",
+    [EXCUSED_LONG_LEASE] = "excused: with --outlive, no Pod goes last after the long lease",
     [AVAILABLE_WITHOUT_HEALTH] = "a Pod is available, but no worker of its version was healthy since its creation",
     [COMPLETE_WITHOUT_HEALTH] = "a rollout is complete, but no worker of it was healthy since it began",
     [INTERRUPTS_AGAIN] = "a broken version interrupts the working one too often",

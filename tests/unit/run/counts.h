@@ -24,6 +24,7 @@ enum count {
     EXCUSED_SPOILED_TRIAL,
     EXCUSED_SILENT_NODE,
     EXCUSED_HEIR,
+    EXCUSED_LONG_LEASE,
 
     /* Broken promises. */
     AVAILABLE_WITHOUT_HEALTH,

@@ -22,6 +22,7 @@ static void derive_bounds(struct promises *p)
     b->renew_ms = 2 * renew_ms;
     b->reconnect_ms = election_settings_patience_ns(e) / NS_PER_MS + retry_ms;
     b->settle_ms = e->lease_duration_ns / NS_PER_MS;
+    b->long_lease_ms = election_settings_long_lease_ns(e) / NS_PER_MS - renew_ms;
     b->failover_ms = lease_ms + 3 * retry_ms + start_ms;
     b->trial_ms = deadline_ms + 2 * renew_ms + 2 * retry_ms;
     b->rollout_ms = b->trial_ms + b->failover_ms;
@@ -141,6 +142,7 @@ static void check_availability(struct promises *p, const struct pod *pod)
     bool has_waited_too_little = !is_proven(pod) && pod->node->offset_ms < 0;
     if (age_ms <= CLUSTER_STEP_MS)
         return;
+    h->was_available_early = !is_proven(pod);
     if (!cluster_reaches_server(p->cluster, pod->node))
         excuse(p, EXCUSED_SILENT_NODE, pod->name);
     else if (age_ms <= p->skew_ms + CLUSTER_STEP_MS || has_waited_too_little)
@@ -160,10 +162,14 @@ static void check_completion(struct promises *p)
     cluster_tell(k, "==== the rollout of %s is complete", k->target->name);
 
     int64_t began_ms = p->rollout_ms;
-    EACH_POD (pod, k)
-        if (!pod->is_deleted)
-            began_ms = time_min(began_ms, pod->created_ms);
-    if (past_of(p, k->target)->healthy_ms < began_ms - p->skew_ms - CLUSTER_STEP_MS)
+    bool is_excused = true;
+    EACH_POD (pod, k) {
+        if (pod->is_deleted)
+            continue;
+        began_ms = time_min(began_ms, pod->created_ms);
+        is_excused = is_excused && history_of(p, pod)->was_available_early;
+    }
+    if (!is_excused && past_of(p, k->target)->healthy_ms < began_ms - p->skew_ms - CLUSTER_STEP_MS)
         fail(p, COMPLETE_WITHOUT_HEALTH, k->target->name);
 }
 
@@ -180,20 +186,22 @@ static bool has_standby(struct promises *p, int group)
 
         /* The lease of a lost leader begins for each candidate when it first sees the last record. */
         int64_t watches_ms = time_max(pod->node->silent_ms + p->bounds.reconnect_ms, pod->main.start_ms);
-        bool is_in_time = has_settled && watches_ms + p->bounds.renew_ms <= p->groups[group].heard_ms;
+        bool is_in_time = has_settled && watches_ms + p->bounds.renew_ms / 2 <= p->groups[group].heard_ms;
         if (pod->version == p->groups[group].serving && is_fit(p, pod) && is_in_time && group_of(pod) < 0)
             return true;
     }
     return false;
 }
 
-static void check_interruption(struct promises *p, const struct pod *pod)
+static void check_interruption(struct promises *p, const struct pod *pod, int group)
 {
     int64_t tried_ms = past_of(p, pod->version)->tried_ms;
     bool was_away = pod->main.start_ms >= tried_ms;
     bool knows_its_pod = now(p) - pod->main.start_ms > CLUSTER_STEP_MS; /* or it has found a free lock at its start */
     p->counts[INTERRUPTIONS]++;
-    if (pod->version->flaw == OTHER_NEVER_READY && knows_its_pod)
+    if (p->cluster->outlives && now(p) - p->groups[group].heard_ms >= p->bounds.long_lease_ms)
+        excuse(p, EXCUSED_LONG_LEASE, pod->name);
+    else if (pod->version->flaw == OTHER_NEVER_READY && knows_its_pod)
         fail(p, INTERRUPTS_AGAIN, pod->name);
     else if (tried_ms < time_min(p->rollout_ms, pod->created_ms))
         return;
@@ -256,7 +264,7 @@ static void begin_term(struct promises *p, const struct pod *pod, int group)
 
     struct version_history *past = past_of(p, pod->version);
     if (!can_serve(k, pod->version) && has_standby(p, group))
-        check_interruption(p, pod);
+        check_interruption(p, pod, group);
     else if (is_superseded(p, pod, group) && has_standby(p, group))
         check_return(p, pod);
 

@@ -8,21 +8,23 @@
 #include "wire/revisions.h"
 
 struct bounds {
-    int64_t label_ms;     /* a Pod that reaches the server shows that its worker does not work */
-    int64_t renew_ms;     /* a standby has received another record */
-    int64_t reconnect_ms; /* a candidate notices that an outage has ended */
-    int64_t settle_ms;    /* a candidate has caught up after its start or an outage */
-    int64_t failover_ms;  /* a standby serves after the last event */
-    int64_t trial_ms;     /* a broken version has given way, and the next worker serves */
-    int64_t rollout_ms;   /* a good rollout has made its next step */
+    int64_t label_ms;      /* a Pod that reaches the server shows that its worker does not work */
+    int64_t renew_ms;      /* a standby has received another record */
+    int64_t reconnect_ms;  /* a candidate notices that an outage has ended */
+    int64_t settle_ms;     /* a candidate has caught up after its start or an outage */
+    int64_t long_lease_ms; /* with --outlive, since the leader was last heard */
+    int64_t failover_ms;   /* a standby serves after the last event */
+    int64_t trial_ms;      /* a broken version has given way, and the next worker serves */
+    int64_t rollout_ms;    /* a good rollout has made its next step */
 };
 
 struct pod_history {
     unsigned number; /* of the Pod */
     int group;       /* that it leads; -1: none */
     bool is_on_trial, was_available;
-    int64_t passes_ms;   /* since when its worker passes the probes */
-    int64_t misleads_ms; /* since when it gets requests that it cannot serve */
+    bool was_available_early; /* on trial, with an excuse */
+    int64_t passes_ms;        /* since when its worker passes the probes */
+    int64_t misleads_ms;      /* since when it gets requests that it cannot serve */
 };
 
 struct version_history {

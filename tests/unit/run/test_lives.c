@@ -371,6 +371,8 @@ static void rare_lives_keep_them_too(void **state)
         23421, /* a Pod is deleted as it acquires the lock for a trial */
         32926, /* a trial ends just before the Pod becomes available by a clock that is behind */
         39483, /* a late Pod of the working version is lost in its trial, while Pods of a failed one linger */
+        41228, /* each Pod becomes available in its trial: one by its clock, and one on a silent node */
+        41661, /* with --outlive, a leader on trial is cut from the server for the whole long lease */
     };
     (void)state;
     for (size_t i = 0; i < sizeof seeds / sizeof *seeds; i++) {
