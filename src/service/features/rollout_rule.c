@@ -176,8 +176,12 @@ enum rollout_obstacle rollout_obstacle(const struct rollout *r, const struct rol
         return ROLLOUT_LEADER_IS_FOREIGN;
     if (lock->was_tried)
         return ROLLOUT_HAS_FAILED;
+
+    bool needs_read = r->awaits_pod || r->others_fit_at_ns == INT64_MAX;
+    if (needs_read && r->has_read_failed)
+        return ROLLOUT_POD_IS_UNREADABLE;
     if (r->awaits_pod)
-        return r->has_read_failed ? ROLLOUT_POD_IS_UNREADABLE : ROLLOUT_POD_IS_UNKNOWN;
+        return ROLLOUT_POD_IS_UNKNOWN;
     return now_ns < r->others_fit_at_ns ? ROLLOUT_POD_IS_UNFIT : ROLLOUT_NO_OBSTACLE;
 }
 

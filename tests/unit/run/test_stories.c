@@ -349,6 +349,11 @@ static void a_trial_waits_until_the_pod_can_be_read(void **state)
     }
     EXPECT(unreadable_pod_lines == 1);
 
+    /* An earlier read that has found an unready container is not the reason either. */
+    struct rollout earlier = b->elector.rollout;
+    rollout_see_others(&earlier, (struct pod_others){ .exist = true }, stage_now_ns(&stage));
+    EXPECT(rollout_obstacle(&earlier, &(struct rollout_lock){ .record = stage_record(&stage, a) }, 0) == ROLLOUT_POD_IS_UNREADABLE);
+
     b->pod_status = 0;
     pass(10 * S);
     EXPECT(works(b));
