@@ -215,15 +215,20 @@ static void take_turn(leasehold_group *g, const json_t *object, bool steps_back)
     if (election_state(e) != ELECTION_RELEASING) /* the last wait is still to begin, and must be ended later */
         g->rollout->turn = turn;
 
+    /* If the named candidate is gone, the leader that has handed over must come first. */
+    bool follows_old_leader = requested == ROLLOUT_LAST && is_second_choice;
+    int64_t wait_ns = time_sum(wait_ns_of(g, requested), wait_ns_of(g, turn));
+    if (follows_old_leader)
+        wait_ns = HANDOVER_STAY_AWAY_RETRIES * election_settings(e)->retry_period_ns + wait_ns_of(g, ROLLOUT_LAST);
+
     if (g->service->balancer) {
-        balancer_steer(g->service->balancer, g, is_first, time_sum(wait_ns_of(g, requested), wait_ns_of(g, turn)));
+        balancer_steer(g->service->balancer, g, is_first, wait_ns);
         if (is_first && election_is_held_back(e)) /* whatever its priority is */
             hold_off(g, LEASEHOLD_NEVER, true);
     } else if (changes_wait && !requested && !election_is_held_back(e)) { /* the feature handover follows a request */
-        hold_off(g, wait_ns_of(g, turn), is_first);
-    } else if (requested == ROLLOUT_LAST && is_second_choice && !election_is_held_back(e)) {
-        /* If the named candidate is gone, the leader that has handed over must come first. */
-        hold_off(g, HANDOVER_STAY_AWAY_RETRIES * election_settings(e)->retry_period_ns + wait_ns_of(g, ROLLOUT_LAST), false);
+        hold_off(g, wait_ns, is_first);
+    } else if (follows_old_leader && !election_is_held_back(e)) {
+        hold_off(g, wait_ns, false);
     }
 }
 
