@@ -71,7 +71,9 @@ static void notice_events(struct rollout *r, struct rollout_lock *lock, const st
     bool is_own = strcmp(note->revision, own) == 0;
     if (is_own)
         r->is_proven = true;
-    if (trials_of(&lock->note, note->revision) > 0) /* it has just passed its trial */
+
+    bool was_unknown = !revisions_find(&lock->note.proven, note->revision); /* we may have missed its whole trial */
+    if (trials_of(&lock->note, note->revision) > 0 || was_unknown)
         r->is_superseded = r->is_proven && !is_own;
 }
 

@@ -18,6 +18,7 @@ const char *const count_names[COUNTS] = {
     [EXCUSED_SKEW] = "excused: clocks differ",
     [EXCUSED_SPOILED_TRIAL] = "excused: a fault has spoiled the trial, and the rollout waits for the operator",
     [EXCUSED_SILENT_NODE] = "excused: a Pod on trial becomes available, since its node cannot report",
+    [EXCUSED_MISSED_TRIAL] = "excused: a superseded Pod has restarted, or has missed the trial of a rollback",
     [EXCUSED_HEIR] = "excused: with --outlive, a superseded heir follows a lost leader",
     [EXCUSED_LONG_LEASE] = "excused: with --outlive, no Pod goes last after the long lease",
     [AVAILABLE_WITHOUT_HEALTH] = "a Pod is available, but no worker of its version was healthy since its creation",

@@ -228,10 +228,15 @@ static bool is_superseded(struct promises *p, const struct pod *pod, int group)
     return follows_proven && past_of(p, g->serving)->passed_ms > time_max(past_of(p, pod->version)->passed_ms, pod->created_ms);
 }
 
-static void check_return(struct promises *p, const struct pod *pod)
+static void check_return(struct promises *p, const struct pod *pod, int group)
 {
+    const struct version_history *newer = past_of(p, p->groups[group].serving);
+    bool has_restarted = pod->main.start_ms >= newer->passed_ms - CLUSTER_STEP_MS;
+    bool has_missed_rollback = newer->passed_trials > 1 && pod->node->silent_ms + p->bounds.reconnect_ms >= newer->passed_ms;
     if (p->cluster->outlives && now(p) - p->disturbed_ms < p->bounds.failover_ms)
         excuse(p, EXCUSED_HEIR, pod->name);
+    else if (has_restarted || has_missed_rollback)
+        excuse(p, EXCUSED_MISSED_TRIAL, pod->name);
     else
         fail(p, OLD_VERSION_RETURNS, pod->name);
 }
@@ -266,7 +271,7 @@ static void begin_term(struct promises *p, const struct pod *pod, int group)
     if (!can_serve(k, pod->version) && has_standby(p, group))
         check_interruption(p, pod, group);
     else if (is_superseded(p, pod, group) && has_standby(p, group))
-        check_return(p, pod);
+        check_return(p, pod, group);
 
     if (h->is_on_trial && past->tried_ms <= pod->set_up_ms + p->skew_ms)
         p->event_ms = now(p);
@@ -286,6 +291,7 @@ static void follow_term(struct promises *p, const struct pod *pod)
         past->is_spoiled = true;
     if (h->is_on_trial && is_proven(pod)) {
         past->passed_ms = now(p);
+        past->passed_trials++;
         past->is_spoiled = false;
     }
     if (h->is_on_trial && (has_changed || is_proven(pod))) {

@@ -30,9 +30,10 @@ struct pod_history {
 struct version_history {
     int64_t healthy_ms, tried_ms; /* when a worker was last healthy, and when the last trial began */
     int64_t passed_ms;            /* when a trial last passed */
-    bool is_spoiled;              /* a fault or a deletion has struck during that trial */
-    int64_t noted_ms;             /* when a lock last noted a trial, also one that ended before its worker started */
-    int64_t deleted_ms;           /* when a Pod was last being deleted */
+    int passed_trials;
+    bool is_spoiled;    /* a fault or a deletion has struck during that trial */
+    int64_t noted_ms;   /* when a lock last noted a trial, also one that ended before its worker started */
+    int64_t deleted_ms; /* when a Pod was last being deleted */
 };
 
 struct group_history {

@@ -374,6 +374,7 @@ static void rare_lives_keep_them_too(void **state)
         41228, /* each Pod becomes available in its trial: one by its clock, and one on a silent node */
         41661, /* with --outlive, a leader on trial is cut from the server for the whole long lease */
         45888, /* with --slots, the Pod that has requested a trial is deleted during the handover */
+        51113, /* an old Pod is cut off during the whole trial */
     };
     (void)state;
     for (size_t i = 0; i < sizeof seeds / sizeof *seeds; i++) {
