@@ -1,39 +1,43 @@
 #include "inject/internal.h"
 #include "inject/stream.h"
 
-_Static_assert((int)INJECT_ERROR_MAX >= (int)MESSAGE_MAX, "stream_read() writes the error, too");
-
 bool inject_plan(const struct inject_request *request, const char *text, size_t size, struct inject *ret)
 {
-    static bool (*const steps[])(struct inject *) = { inject_find_workload, inject_read_command,   inject_check_hazards,
-                                                      inject_take_probes,   inject_route_services, inject_complete_command };
+    char error[MESSAGE_MAX];
     *ret = (struct inject){ .request = request,
-                            .notes = json_array(),
+                            .refusals = json_array(),
+                            .warnings = json_array(),
+                            .steps = json_array(),
                             .commands = json_array(),
                             .objects = json_array(),
                             .services = json_array(),
                             .options = json_object(),
                             .command = json_array() };
-    ret->documents = stream_read(text, size, ret->error);
+    ret->documents = stream_read(text, size, error);
     if (!ret->documents)
+        return inject_refuse(ret, "%s", error);
+    if (!inject_find_workload(ret))
         return false;
 
-    for (size_t i = 0; i < sizeof steps / sizeof *steps; i++)
-        if (!steps[i](ret))
-            return false;
+    inject_read_command(ret);
+    inject_check_hazards(ret);
+    inject_take_probes(ret);
+    inject_route_services(ret);
+    inject_complete_command(ret);
     return true;
 }
 
 char *inject_render(struct inject *j, const struct inject_needs *needs)
 {
-    if (!inject_grant_rights(j, needs))
-        return NULL;
+    inject_grant_rights(j, needs);
     inject_wrap_pod(j, needs);
     inject_allow_kill(j);
-    if (!inject_set_rollout(j) || !inject_advise_outlive(j, needs))
-        return NULL;
+    inject_set_rollout(j);
+    inject_advise_outlive(j, needs);
     inject_set_readiness(j, needs);
     inject_announce_rollout(j);
+    if (json_array_size(j->refusals) > 0)
+        return NULL;
 
     char *text = stream_write(j->documents);
     if (!text)
@@ -43,7 +47,8 @@ char *inject_render(struct inject *j, const struct inject_needs *needs)
 
 void inject_free(struct inject *j)
 {
-    json_t *const owned[] = { j->run, j->notes, j->commands, j->documents, j->objects, j->services, j->options, j->command, j->group };
+    json_t *const owned[] = { j->run,     j->refusals, j->warnings, j->steps,   j->commands, j->documents,
+                              j->objects, j->services, j->options,  j->command, j->group };
     for (size_t i = 0; i < sizeof owned / sizeof(json_t *); i++)
         json_decref(owned[i]);
 }

@@ -10,7 +10,7 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-enum { INJECT_ERROR_MAX = 2048 };
+enum { INJECT_MESSAGE_MAX = 4096 };
 
 /* Borrowed until inject_free(). */
 struct inject_request {
@@ -33,9 +33,10 @@ struct inject_needs {
 
 struct inject {
     json_t *run;      /* the command line, from the word "run" on */
-    json_t *notes;    /* sentences for the user */
-    json_t *commands; /* lines for a shell, which the last note introduces */
-    char error[INJECT_ERROR_MAX];
+    json_t *refusals; /* sentences; if there is one, there is no output */
+    json_t *warnings; /* sentences about the output */
+    json_t *steps;    /* sentences: what to do with the output */
+    json_t *commands; /* lines for a shell, which the last step introduces */
 
     /* The rest is private. */
     const struct inject_request *request;
@@ -51,9 +52,10 @@ struct inject {
     int port;
 };
 
-/* Sets ret->run, or returns false and ret->error. Call inject_free() in any case. */
+/* Sets ret->run, also after a refusal, so that inject_render() can find more reasons. Returns false if it cannot go on. Call inject_free()
+ * in any case. */
 bool inject_plan(const struct inject_request *request, const char *text, size_t size, struct inject *ret);
-/* Returns YAML, which the caller frees, or NULL and j->error. */
+/* Returns YAML, which the caller frees, or NULL if there are refusals. */
 char *inject_render(struct inject *j, const struct inject_needs *needs);
 void inject_free(struct inject *j);
 

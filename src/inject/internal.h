@@ -1,4 +1,7 @@
-/* The steps of inject.c. A step that returns false has set the error. Each one leaves its own earlier result as it is. */
+/* The steps of inject.c. Each one leaves its own earlier result as it is.
+ *
+ * The user gets all reasons for a refusal at once. So a step goes on after a refusal wherever it can, and the later steps run in any case.
+ * Only inject_find_workload() can end the run. */
 #ifndef LEASEHOLD_INJECT_INTERNAL_H
 #define LEASEHOLD_INJECT_INTERNAL_H
 
@@ -22,9 +25,13 @@
 
 enum { DEFAULT_GRACE_S = 30 }; /* Kubernetes' */
 
-/* report.c. inject_refuse() returns false. */
+/* report.c. Each message is one sentence, and is printed once. inject_refuse() returns false. */
 bool inject_refuse(struct inject *j, const char *format, ...) __attribute__((format(printf, 2, 3)));
-void inject_note(struct inject *j, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Only for what this input makes likely to hurt. What holds for every input belongs into docs/inject.md. */
+void inject_warn(struct inject *j, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* What the user must do with the output. The steps are printed last, in the order of the calls. */
+void inject_next(struct inject *j, const char *format, ...) __attribute__((format(printf, 2, 3)));
+#define inject_note inject_warn
 
 /* workload.c */
 bool inject_find_workload(struct inject *j);

@@ -10,7 +10,7 @@ static char *pass(const char *text, size_t size, int replicas)
     struct inject j;
 
     char *output = inject_plan(&request, text, size, &j) ? inject_render(&j, &needs) : NULL;
-    MUST((output != NULL) == (j.error[0] == '\0'));
+    MUST((output != NULL) == (json_array_size(j.refusals) == 0));
     inject_free(&j);
     json_decref(none);
     json_decref(names);

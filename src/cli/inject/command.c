@@ -225,8 +225,10 @@ static int print_manifests(struct inject *j, const struct inject_needs *needs)
     char *output = inject_render(j, needs);
     if (!output)
         return EXIT_FAILED;
-    TREE_EACH (note, j->notes)
-        cli_log("inject", "%s", tree_text(note, ""));
+    TREE_EACH (warning, j->warnings)
+        cli_log("inject", "%s", tree_text(warning, ""));
+    TREE_EACH (step, j->steps)
+        cli_log("inject", "next step: %s", tree_text(step, ""));
     TREE_EACH (command, j->commands)
         fprintf(stderr, "  %s\n", tree_text(command, ""));
     fputs(output, stdout);
@@ -244,8 +246,10 @@ static int filter(const struct inject_request *request, const char *path, const 
 
     if (read_input(path, input, &size) && inject_plan(request, input, size, &j))
         code = read_run(j.run, run, release, &needs) ? print_manifests(&j, &needs) : EXIT_USAGE;
-    if (j.error[0])
-        cli_log("inject", "%s", j.error);
+    TREE_EACH (refusal, j.refusals) {
+        cli_log("inject", "%s", tree_text(refusal, ""));
+        code = EXIT_FAILED;
+    }
 
     inject_free(&j);
     free(input);

@@ -44,15 +44,17 @@ static char *pass(struct example e, const char *input)
     struct inject j;
     e.request.image = "leasehold";
     char *output = inject_plan(&e.request, input, strlen(input), &j) ? inject_render(&j, &needs) : NULL;
-    char *notes = json_dumps(j.notes, 0);
+    json_array_extend(j.warnings, j.steps);
+    char *notes = json_dumps(j.warnings, 0), *refusals = json_dumps(j.refusals, 0);
 
     if (!e.error)
-        assert_string_equal(j.error, "");
-    expect(j.error, e.error, true);
+        assert_string_equal(refusals, "[]");
+    expect(refusals, e.error, true);
     expect(notes, e.note, true);
     expect(notes, e.no_note, false);
     assert_int_equal(output == NULL, e.error != NULL);
     free(notes);
+    free(refusals);
     inject_free(&j);
     json_decref(names);
     return output;
