@@ -14,7 +14,7 @@ static void read_option(struct inject *j, const char *word)
 }
 
 /* Reads PROGRAM run [GROUP] OPTION... -- CMD... */
-static bool read_wrapped(struct inject *j, json_t *words)
+static void read_wrapped(struct inject *j, json_t *words)
 {
     enum { GROUP_AT = 2 };
     size_t at = GROUP_AT;
@@ -25,11 +25,10 @@ static bool read_wrapped(struct inject *j, json_t *words)
         else if (at == GROUP_AT)
             json_string_set(j->group, word);
         else
-            return inject_refuse(j, "the command of %s has the word '%s' among its options: write each as --name=value", j->name, word);
+            inject_refuse(j, "the command of %s has the word '%s' among its options: write each as --name=value", j->name, word);
     }
     while (++at < json_array_size(words))
         json_array_append(j->command, json_array_get(words, at));
-    return true;
 }
 
 static bool is_changed(const struct inject *j, const char *option)
@@ -38,17 +37,15 @@ static bool is_changed(const struct inject *j, const char *option)
     return wanted && !json_equal(wanted, tree_get(j->options, option));
 }
 
-static bool check_changes(struct inject *j)
+static void check_changes(struct inject *j)
 {
     static const char *const of_lock[] = { "--lock", "--lock-name", "--one-of" };
     static const char remedy[] = "inject the original manifest, at first without --replicas";
     for (size_t i = 0; i < sizeof of_lock / sizeof *of_lock; i++)
         if (is_changed(j, of_lock[i]))
-            return inject_refuse(j, "with another %s, old and new Pods could hold different locks and work at once: %s", of_lock[i],
-                                 remedy);
+            inject_refuse(j, "with another %s, old and new Pods could hold different locks and work at once: %s", of_lock[i], remedy);
     if (tree_get(j->options, "--label-pod") && is_changed(j, "--label-pod"))
-        return inject_refuse(j, "with another --label-pod, a Service could still select the old label: %s", remedy);
-    return true;
+        inject_refuse(j, "with another --label-pod, a Service could still select the old label: %s", remedy);
 }
 
 static bool runs_leasehold(json_t *command)
@@ -58,32 +55,45 @@ static bool runs_leasehold(json_t *command)
     return strcmp(slash ? slash + 1 : program, "leasehold") == 0 && !waits_for_turn;
 }
 
-bool inject_read_command(struct inject *j)
+/* A Go template that prints a word for a shell. It doubles each $, since the kubelet expands $(NAME) and $$ in a command. */
+#define QUOTE                                                                                                                              \
+    "{{define \"q\"}}{{printf \"\\x27%s\\x27\" (join (split (join (split . \"$\") \"$$\") \"\\x27\") \"\\x27\\\\\\x27\\x27\")}}{{end}}"
+#define QUOTED(list) "{{range .Config." list "}} {{template \"q\" .}}{{end}}"
+
+static void ask_for_command(struct inject *j)
+{
+    static const char stop[] = "{{with .Config.StopSignal}}--stop-signal={{template \"q\" .}} {{end}}";
+    bool has_args = json_array_size(tree_get(j->container, "args")) > 0;
+    bool knows_signal = tree_get(j->container, "lifecycle.stopSignal") || tree_get(j->options, "--stop-signal");
+    json_t *format = json_sprintf("%s%s--%s%s", QUOTE, knows_signal ? "" : stop, QUOTED("Entrypoint"), has_args ? "" : QUOTED("Cmd"));
+    j->lookup = json_pack("[sssso ss]", "docker", "image", "inspect", "-f", format, "--", tree_text(j->container, "image"));
+    inject_refuse(j, "container %s has no command, and only its image knows the ENTRYPOINT: give `-- CMD`%s",
+                  tree_text(j->container, "name"),
+                  has_args ? ", which the container's args follow; if the image has no ENTRYPOINT, rename args to command" : "");
+}
+
+void inject_read_command(struct inject *j)
 {
     json_t *words = tree_get(j->container, "command");
-    const char *name = tree_text(j->container, "name"), *image = tree_text(j->container, "image");
-    bool has_args = json_array_size(tree_get(j->container, "args")) > 0;
+    const char *name = tree_text(j->container, "name");
 
     j->group = json_string(j->name);
-    if (!j->was_wrapped)
+    if (j->was_wrapped) {
+        read_wrapped(j, words);
+        check_changes(j);
+    } else {
         json_array_extend(j->command, words);
-    else if (!read_wrapped(j, words) || !check_changes(j))
-        return false;
+    }
     if (runs_leasehold(j->command))
-        return inject_refuse(j, "container %s runs leasehold already: keep it as it is, or give it the application's own command", name);
+        inject_refuse(j, "container %s runs leasehold already: keep it as it is, or give it the application's own command", name);
     json_object_update(j->options, j->request->options);
 
     if (json_array_size(j->request->command) > 0) {
         json_array_clear(j->command);
         json_array_extend(j->command, j->request->command);
     }
-    if (json_array_size(j->command) > 0)
-        return true;
-    return inject_refuse(j,
-                         "container %s has no command, and only its image knows the ENTRYPOINT: give `-- CMD` with the words that `docker "
-                         "image inspect -f '{{json .Config.Entrypoint}}%s' %s` prints%s",
-                         name, has_args ? "" : " {{json .Config.Cmd}}", image,
-                         has_args ? "; the container's args follow them (without an ENTRYPOINT, rename args to command)" : "");
+    if (json_array_size(j->command) == 0)
+        ask_for_command(j);
 }
 
 /* ---- the result ---- */
@@ -103,7 +113,7 @@ static void take_stop(struct inject *j)
     tree_set(j->container, "lifecycle.stopSignal", json_string("SIGTERM"));
 }
 
-bool inject_complete_command(struct inject *j)
+void inject_complete_command(struct inject *j)
 {
     const char *name;
     json_t *value;
@@ -124,5 +134,4 @@ bool inject_complete_command(struct inject *j)
             json_array_append_new(j->run, json_is_true(value) ? json_string(name) : json_sprintf("%s=%s", name, tree_text(value, "")));
     json_array_append_new(j->run, json_string("--"));
     json_array_extend(j->run, j->command);
-    return true;
 }

@@ -3,20 +3,19 @@
 
 #include "inject/internal.h"
 
-static bool check_autoscalers(struct inject *j)
+static void check_autoscalers(struct inject *j)
 {
     TREE_EACH (object, j->objects) {
         json_t *target = tree_get(object, "spec.scaleTargetRef"); /* of a HorizontalPodAutoscaler, or a ScaledObject of KEDA */
         const char *kind = tree_text(object, "kind"), *scaled = tree_get(target, "kind") ? tree_text(target, "kind") : "Deployment";
         if (inject_is_nearby(j, object, kind) && tree_is(target, "name", j->name) && tree_is(j->workload, "kind", scaled))
-            return inject_refuse(
+            inject_refuse(
                 j, "%s %s scales %s, but more Pods would only be more standbys: remove this autoscaler from the input and from the cluster",
                 kind, tree_text(object, "metadata.name"), j->name);
     }
-    return true;
 }
 
-static bool check_variables(struct inject *j)
+static void check_variables(struct inject *j)
 {
     static const char *const hidden[] = {
         "LEASEHOLD_CONFIG",  "LEASEHOLD_NAMESPACE", "LEASEHOLD_LOCK",     "LEASEHOLD_LOCK_NAME", "LEASEHOLD_SLOTS",
@@ -26,54 +25,47 @@ static bool check_variables(struct inject *j)
     json_t *env = tree_get(j->container, "env"), *pod_name = tree_find(env, "name", "POD_NAME");
     for (size_t i = 0; i < sizeof hidden / sizeof *hidden; i++)
         if (tree_find(env, "name", hidden[i]))
-            return inject_refuse(j, "%s sets %s, which the Role and the sidecar would not follow: give options to inject instead", j->name,
-                                 hidden[i]);
+            inject_refuse(j, "%s sets %s, which the Role and the sidecar would not follow: give options to inject instead", j->name,
+                          hidden[i]);
 
-    const char *misleading = tree_find(env, "name", "KUBECONFIG") ? "KUBECONFIG" : NULL;
+    static const char misleads[] = "which `leasehold run` reads, too: remove it from env, and set it only for the worker";
+    if (tree_find(env, "name", "KUBECONFIG"))
+        inject_refuse(j, "%s sets KUBECONFIG, %s, with `-- env KUBECONFIG=VALUE CMD`", j->name, misleads);
     if (pod_name && !tree_is(pod_name, "valueFrom.fieldRef.fieldPath", "metadata.name"))
-        misleading = "POD_NAME";
-    if (misleading)
-        return inject_refuse(j, "%s sets %s, which `leasehold run` reads, too: set it only for the worker, with `-- env %s=VALUE CMD`",
-                             j->name, misleading, misleading);
-    return true;
+        inject_refuse(j, "%s sets POD_NAME, %s, with `-- env POD_NAME=VALUE CMD`", j->name, misleads);
 }
 
-static bool check_names(struct inject *j)
+static void check_names(struct inject *j)
 {
     static const char *const lists[] = { "containers", "initContainers", "volumes" };
     static const char *const ours[] = { INSTALLER, SIDECAR, PROGRAM_VOLUME, LOCK_VOLUME, TOKEN_VOLUME, KEY_VOLUME };
     for (size_t i = 0; i < sizeof lists / sizeof *lists; i++)
         for (size_t k = 0; k < sizeof ours / sizeof *ours; k++)
             if (tree_find(tree_get(j->pod, lists[i]), "name", ours[k]))
-                return inject_refuse(j, "%s has %s among its %s, but inject needs that name: rename it", j->name, ours[k], lists[i]);
+                inject_refuse(j, "%s has %s among its %s, but inject needs that name: rename it", j->name, ours[k], lists[i]);
     if (tree_find(tree_get(j->container, "ports"), "name", PORT_NAME))
-        return inject_refuse(j, "%s has a port " PORT_NAME ", but inject needs that name: rename it", j->name);
-    return true;
+        inject_refuse(j, "%s has a port " PORT_NAME ", but inject needs that name: rename it", j->name);
 }
 
-static void note_network_policies(struct inject *j)
-{
-    TREE_EACH (policy, j->objects) {
-        if (!inject_is_nearby(j, policy, "NetworkPolicy"))
-            continue;
-        bool limits_egress = tree_get(policy, "spec.egress") || tree_find(tree_get(policy, "spec.policyTypes"), "", "Egress");
-        if (limits_egress && tree_selects(tree_get(policy, "spec.podSelector.matchLabels"), tree_get(j->workload, POD_LABELS)))
-            inject_note(j, "NetworkPolicy %s has rules for egress: no worker starts unless the Pods may reach the API server",
-                        tree_text(policy, "metadata.name"));
-    }
-}
-
-static void note_unwrapped(struct inject *j)
+static void warn_of_unwrapped(struct inject *j)
 {
     TREE_EACH (other, tree_get(j->pod, "initContainers"))
-        inject_note(j, "init container %s also runs in standbys, while the leader works", tree_text(other, "name"));
-    TREE_EACH (other, tree_get(j->pod, "containers"))
-        if (other != j->container)
-            inject_note(j, "container %s also runs in standbys: remove its probes if they need the worker", tree_text(other, "name"));
-    if (tree_get(j->container, "lifecycle.preStop"))
-        inject_note(j, "the preStop hook runs when a Pod ends, also a standby, but not when the leader hands over");
+        TREE_EACH (mount, tree_get(other, "volumeMounts"))
+            if (tree_get(tree_find(tree_get(j->pod, "volumes"), "name", tree_text(mount, "name")), "persistentVolumeClaim"))
+                inject_warn(j, "init container %s also runs in standbys: it must not change the leader's files", tree_text(other, "name"));
+    TREE_EACH (other, tree_get(j->pod, "containers")) {
+        bool has_probe = tree_get(other, "startupProbe") || tree_get(other, "livenessProbe") || tree_get(other, "readinessProbe");
+        if (has_probe && other != j->container)
+            inject_warn(j, "container %s also runs in standbys: remove its probes if they need the worker", tree_text(other, "name"));
+    }
+    TREE_EACH (gate, tree_get(j->pod, "readinessGates"))
+        inject_warn(j,
+                    "a standby may never pass the readiness gate %s, and then no rollout ends: remove it if it needs traffic or the worker",
+                    tree_text(gate, "conditionType"));
+    if (tree_get(j->container, "lifecycle.preStop") && !tree_get(j->container, "lifecycle.preStop.sleep"))
+        inject_warn(j, "the preStop hook runs when a Pod ends, also a standby, but not when the leader hands over");
     if (tree_is(json_array_get(j->command, 0), "", "/init"))
-        inject_note(j, "the worker is not PID 1, which /init of s6-overlay needs: in that case, give the program itself as `-- CMD`");
+        inject_warn(j, "the worker is not PID 1, which /init of s6-overlay needs: in that case, give the program itself as `-- CMD`");
 }
 
 /* True if the input changes this object for the old Pods, too. It does not if the name ends in a number or a hash. */
@@ -85,7 +77,7 @@ static bool is_shared(const struct inject *j, const char *kind, const char *name
     return object && !is_versioned && !tree_is_true(object, "immutable");
 }
 
-static void note_price(struct inject *j)
+static void warn_of_price(struct inject *j)
 {
     enum { LONG_DELAY_S = 10 };
     const char *shared = NULL;
@@ -98,32 +90,29 @@ static void note_price(struct inject *j)
     }
 
     if (shared)
-        inject_note(j, "a typo in a mounted ConfigMap or Secret (volume %s) also stops the old version: use versioned names", shared);
+        inject_warn(j, "a typo in a mounted ConfigMap or Secret (volume %s) also stops the old version: use versioned names", shared);
     if (tree_find(env, "valueFrom.secretKeyRef", NULL) || tree_find(sources, "secretRef", NULL))
-        inject_note(j, "standbys keep old variables from a Secret: run `kubectl rollout restart` when it changes");
+        inject_warn(j, "standbys keep old variables from a Secret: run `kubectl rollout restart` when it changes");
     if (tree_number(j->container, "readinessProbe.initialDelaySeconds", 0) >= LONG_DELAY_S)
-        inject_note(j, "each rollout and failover waits for initialDelaySeconds of the readinessProbe: use a startupProbe instead");
+        inject_warn(j, "each rollout and failover waits for initialDelaySeconds of the readinessProbe: use a startupProbe instead");
 }
 
-bool inject_check_hazards(struct inject *j)
+void inject_check_hazards(struct inject *j)
 {
     if (tree_is(j->pod, "os.name", "windows") ||
         tree_is(json_object_get(tree_get(j->pod, "nodeSelector"), "kubernetes.io/os"), "", "windows"))
-        return inject_refuse(j, "%s runs on Windows: use an image and nodes with Linux", j->name);
+        inject_refuse(j, "%s runs on Windows: use an image and nodes with Linux", j->name);
     if (tree_get(j->container, "lifecycle.postStart"))
-        return inject_refuse(j,
-                             "the postStart hook of %s would run in standbys, and not when the worker starts: move it into the command, or "
-                             "into an init container",
-                             j->name);
-    if (!check_autoscalers(j) || !check_variables(j))
-        return false;
+        inject_refuse(j,
+                      "the postStart hook of %s would run in standbys, and not when the worker starts: move it into the command, or "
+                      "into an init container",
+                      j->name);
+    check_autoscalers(j);
+    check_variables(j);
     if (j->was_wrapped)
-        return true;
+        return;
 
-    note_network_policies(j);
-    note_unwrapped(j);
-    note_price(j);
-    if (tree_is(json_object_get(tree_get(j->workload, "metadata.labels"), "app.kubernetes.io/managed-by"), "", "Helm"))
-        inject_note(j, "use inject as post-renderer in every `helm upgrade`: an upgrade without it unwraps the application");
-    return check_names(j);
+    check_names(j);
+    warn_of_unwrapped(j);
+    warn_of_price(j);
 }

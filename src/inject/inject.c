@@ -9,6 +9,7 @@ bool inject_plan(const struct inject_request *request, const char *text, size_t 
                             .warnings = json_array(),
                             .steps = json_array(),
                             .commands = json_array(),
+                            .changes = json_object(),
                             .objects = json_array(),
                             .services = json_array(),
                             .options = json_object(),
@@ -33,6 +34,7 @@ char *inject_render(struct inject *j, const struct inject_needs *needs)
     inject_wrap_pod(j, needs);
     inject_allow_kill(j);
     inject_set_rollout(j);
+    inject_check_network(j);
     inject_advise_outlive(j, needs);
     inject_set_readiness(j, needs);
     inject_announce_rollout(j);
@@ -47,8 +49,8 @@ char *inject_render(struct inject *j, const struct inject_needs *needs)
 
 void inject_free(struct inject *j)
 {
-    json_t *const owned[] = { j->run,     j->refusals, j->warnings, j->steps,   j->commands, j->documents,
-                              j->objects, j->services, j->options,  j->command, j->group };
+    json_t *const owned[] = { j->run,       j->refusals, j->warnings, j->steps,   j->commands, j->changes, j->lookup,
+                              j->documents, j->objects,  j->services, j->options, j->command,  j->group };
     for (size_t i = 0; i < sizeof owned / sizeof(json_t *); i++)
         json_decref(owned[i]);
 }

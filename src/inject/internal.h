@@ -31,7 +31,8 @@ bool inject_refuse(struct inject *j, const char *format, ...) __attribute__((for
 void inject_warn(struct inject *j, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* What the user must do with the output. The steps are printed last, in the order of the calls. */
 void inject_next(struct inject *j, const char *format, ...) __attribute__((format(printf, 2, 3)));
-#define inject_note inject_warn
+/* Changes an option in the command line that the user gets after a refusal. Takes over `value`. json_null() omits the option. */
+void inject_suggest(struct inject *j, const char *option, json_t *value);
 
 /* workload.c */
 bool inject_find_workload(struct inject *j);
@@ -42,8 +43,8 @@ json_t *inject_find_nearby(const struct inject *j, const char *kind, const char 
 void inject_insert(struct inject *j, json_t *object);
 
 /* command_line.c */
-bool inject_read_command(struct inject *j);
-bool inject_complete_command(struct inject *j);
+void inject_read_command(struct inject *j);
+void inject_complete_command(struct inject *j);
 
 /* port.c */
 bool inject_find_port(struct inject *j);
@@ -60,15 +61,16 @@ bool inject_complete_outlive(struct inject *j);
 void inject_mount_key(struct inject *j);
 /* Lets the Role, its binding and the account survive an uninstall. `name` is that of the objects that we add. */
 void inject_keep_rights(struct inject *j, const char *name, const char *account);
-bool inject_advise_outlive(struct inject *j, const struct inject_needs *needs);
+void inject_advise_outlive(struct inject *j, const struct inject_needs *needs);
 
+void inject_check_network(struct inject *j);                                   /* network.c */
 void inject_allow_kill(struct inject *j);                                      /* capabilities.c */
-bool inject_check_hazards(struct inject *j);                                   /* hazards.c */
-bool inject_set_rollout(struct inject *j);                                     /* rollout.c */
+void inject_check_hazards(struct inject *j);                                   /* hazards.c */
+void inject_set_rollout(struct inject *j);                                     /* rollout.c */
 bool inject_take_probes(struct inject *j);                                     /* probes.c */
 void inject_plan_readiness(struct inject *j);                                  /* readiness.c */
 void inject_set_readiness(struct inject *j, const struct inject_needs *needs); /* readiness.c */
-bool inject_grant_rights(struct inject *j, const struct inject_needs *needs);  /* rights.c */
+void inject_grant_rights(struct inject *j, const struct inject_needs *needs);  /* rights.c */
 void inject_wrap_pod(struct inject *j, const struct inject_needs *needs);      /* pod.c */
 
 #endif

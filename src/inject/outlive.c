@@ -58,7 +58,7 @@ void inject_mount_key(struct inject *j)
         tree_put(j->pod, "volumes", json_pack("{ss s{so}}", "name", KEY_VOLUME, "secret", "secretName", secret));
         tree_put(j->container, "volumeMounts", json_pack("{ss ss sb}", "name", KEY_VOLUME, "mountPath", KEY_FOLDER, "readOnly", true));
     } else if (is_mounted && !is_needed) {
-        inject_note(j, "keep the Lease, and delete the Secret %s only after the rollout", secret_of(j));
+        inject_next(j, "keep the Lease, and delete the Secret %s only after the rollout", secret_of(j));
         tree_remove(tree_get(j->pod, "volumes"), KEY_VOLUME);
         tree_remove(tree_get(j->container, "volumeMounts"), KEY_VOLUME);
     }
@@ -109,11 +109,7 @@ void inject_keep_rights(struct inject *j, const char *name, const char *account_
     if (account)
         keep(account);
     else if (strcmp(account_name, "default") != 0)
-        inject_note(j, "the service account %s is not in the input: make sure that an uninstall does not delete it", account_name);
-    inject_note(j,
-                "Helm, Argo CD and Flux keep the Role %s, its binding and the account after an uninstall. With kubectl, first delete %s "
-                "with --cascade=foreground, or the next Pods wait for the long lease (docs/outlive.md)",
-                name, j->name);
+        inject_warn(j, "the service account %s is not in the input: make sure that an uninstall does not delete it", account_name);
 }
 
 /* ---- what the user creates ---- */
@@ -124,16 +120,15 @@ static bool is_plain(const char *name)
     return name[0] && !name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789.-")];
 }
 
-static bool check_object(struct inject *j, const char *kind, const char *name)
+static void check_object(struct inject *j, const char *kind, const char *name)
 {
     if (!is_plain(name))
-        return inject_refuse(j, "'%s' cannot name a %s: use lower-case letters, digits, '.' and '-'", name, kind);
+        inject_refuse(j, "'%s' cannot name a %s: use lower-case letters, digits, '.' and '-'", name, kind);
     if (inject_find_nearby(j, kind, name))
-        return inject_refuse(j,
-                             "the input has the %s %s, which no deployment tool may write with --outlive: remove it from the input; if it "
-                             "is in use, first protect it from pruning (docs/outlive.md)",
-                             kind, name);
-    return true;
+        inject_refuse(j,
+                      "the input has the %s %s, which no deployment tool may write with --outlive: remove it from the input; if it "
+                      "is in use, first protect it from pruning (docs/outlive.md)",
+                      kind, name);
 }
 
 /* Takes over `command`. */
@@ -144,41 +139,37 @@ static void add_command(struct inject *j, json_t *command)
     json_decref(command);
 }
 
-static bool add_commands(struct inject *j, json_t *locks)
+static void add_commands(struct inject *j, json_t *locks)
 {
     const char *secret = secret_of(j);
     if (secret[0]) {
-        if (!check_object(j, "Secret", secret))
-            return false;
+        check_object(j, "Secret", secret);
         add_command(j,
                     json_sprintf("head -c 32 /dev/urandom | base64 | kubectl create secret generic %s --from-file=key=/dev/stdin", secret));
     }
 
     /* Without any label, the server would not note who writes the Lease. With those of the workload, a tool could prune it. */
     TREE_EACH (lock, locks) {
-        if (!check_object(j, "Lease", tree_text(lock, "")))
-            return false;
+        check_object(j, "Lease", tree_text(lock, ""));
         add_command(j, json_sprintf("echo '{\"apiVersion\":\"coordination.k8s.io/v1\",\"kind\":\"Lease\",\"metadata\":{\"name\":\"%s\","
                                     "\"labels\":{\"app.kubernetes.io/managed-by\":\"leasehold\"}}}' | kubectl create -f -",
                                     tree_text(lock, "")));
     }
-    return true;
 }
 
-bool inject_advise_outlive(struct inject *j, const struct inject_needs *needs)
+void inject_advise_outlive(struct inject *j, const struct inject_needs *needs)
 {
     if (!inject_outlives(j))
-        return true;
+        return;
     json_int_t replicas = tree_number(j->workload, "spec.replicas", 1);
     bool is_only_pod_replaced = tree_is(j->workload, "kind", "StatefulSet") && replicas == 1;
 
     if (replicas < LEADER_AND_HEIRS)
-        inject_note(j, "the worker outlives an outage only with standbys: %s should get --replicas %d", j->name, LEADER_AND_HEIRS);
-    inject_note(j, "if a NetworkPolicy isolates the Pods, allow UDP between them at %s", tree_text(j->options, "--outlive-address"));
+        inject_warn(j, "the worker outlives an outage only with standbys: %s should get --replicas %d", j->name, LEADER_AND_HEIRS);
     if (is_only_pod_replaced || tree_is(j->workload, "spec.strategy.type", "Recreate"))
-        inject_note(j, "warning: this rollout ends the old Pod first, and no worker runs until the objects below exist; a new Lease costs "
+        inject_warn(j, "this rollout ends the old Pod first, and no worker runs until the objects below exist; a new Lease costs "
                        "a lease duration more. For a running application, give --outlive only in the step with --replicas");
-    inject_note(j, "before you apply the output, run these commands once%s; they leave an object that exists as it is:",
+    inject_next(j, "before you apply the output, run these commands once%s; they leave an object that exists as it is:",
                 is_plain(tree_text(j->workload, "metadata.namespace")) ? "" : ", in the namespace of the Pods");
-    return add_commands(j, needs->locks);
+    add_commands(j, needs->locks);
 }

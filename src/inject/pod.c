@@ -47,7 +47,7 @@ static void declare_application(struct inject *j)
     if (tree_find(env, "name", APPLICATION_VARIABLE))
         return;
     if (tree_find(env, "name", "HTTPS_PROXY") || tree_find(env, "name", "https_proxy"))
-        inject_note(j, "Leasehold uses the application's proxy only if it cannot reach the API server directly");
+        inject_warn(j, "Leasehold uses the application's proxy only if it cannot reach the API server directly");
     tree_put(j->container, "env", json_pack("{ss ss}", "name", APPLICATION_VARIABLE, "value", "yes"));
 }
 
@@ -166,12 +166,10 @@ static void choose_sidecar(struct inject *j, const struct inject_needs *needs)
     if (j->request->no_sidecar || was_left_out) {
         tree_remove(present, SIDECAR);
     } else if (tree_is_true(j->pod, "shareProcessNamespace") || tree_is_true(j->pod, "hostPID")) {
-        inject_note(j, "with shareProcessNamespace or hostPID, no sidecar can prove that a killed worker has ended, so standbys wait until "
+        inject_warn(j, "with shareProcessNamespace or hostPID, no sidecar can prove that a killed worker has ended, so standbys wait until "
                        "its lease expires");
     } else {
         add_sidecar(j, needs);
-        if (!j->was_wrapped)
-            inject_note(j, "the sidecar needs Kubernetes 1.29 or newer: for an older one, give --no-sidecar");
     }
 }
 

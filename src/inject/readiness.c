@@ -35,7 +35,7 @@ void inject_plan_readiness(struct inject *j)
     if (is_too_short && j->serves_in_trial)
         tree_set(j->options, "--healthy-after", json_sprintf("%llds", own_s));
     else if (is_too_short && j->request->replicas)
-        inject_note(j, "standbys also pass minReadySeconds: if a new worker must survive that long, give --healthy-after=%llds", own_s);
+        inject_warn(j, "standbys also pass minReadySeconds: if a new worker must survive that long, give --healthy-after=%llds", own_s);
 }
 
 void inject_set_readiness(struct inject *j, const struct inject_needs *needs)

@@ -36,3 +36,8 @@ void inject_next(struct inject *j, const char *format, ...)
     add(j->steps, format, arguments);
     va_end(arguments);
 }
+
+void inject_suggest(struct inject *j, const char *option, json_t *value)
+{
+    json_object_set_new(j->changes, option, value);
+}

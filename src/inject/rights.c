@@ -43,10 +43,6 @@ static const char *choose_account(struct inject *j, const char *own_name)
     tree_set(j->pod, "serviceAccountName", json_string(own_name));
     /* The server fills each of these fields from the other. Applying the original manifest removes only those that we have set. */
     tree_set(j->pod, "serviceAccount", json_string(own_name));
-    inject_note(j,
-                "the Pods get the service account %s: if they need the imagePullSecrets or permissions of the account default, set "
-                "`serviceAccountName: default` in the input",
-                own_name);
     return own_name;
 }
 
@@ -59,8 +55,6 @@ static void project_token(struct inject *j)
         json_pack("{s{s[{ss s{ss}}]}}", "downwardAPI", "items", "path", "namespace", "fieldRef", "fieldPath", "metadata.namespace");
     tree_put(j->pod, "volumes", json_pack("{ss s{s[ooo]}}", "name", TOKEN_VOLUME, "projected", "sources", token, authority, namespace_));
     tree_put(j->container, "volumeMounts", json_pack("{ss ss sb}", "name", TOKEN_VOLUME, "mountPath", TOKEN_FOLDER, "readOnly", true));
-    inject_note(j, "automountServiceAccountToken is false, but the election needs a token: container %s gets one",
-                tree_text(j->container, "name"));
 }
 
 static void provide_token(struct inject *j, const char *account_name)
@@ -99,16 +93,13 @@ static json_t *make_rules(struct inject *j, const struct inject_needs *needs)
         allow(rules, "", "pods", NULL, json_pack("[ss]", "list", "watch"));
     if (needs->writes_events)
         allow(rules, "", "events", NULL, json_pack("[s]", "create"));
-    if (tree_get(j->options, "--label-pod")) {
+    if (tree_get(j->options, "--label-pod"))
         allow(rules, "", "pods", NULL, json_pack("[s]", "patch"));
-        inject_note(j, "to label the leader, the Role has the permission to patch Pods, all of the namespace: deploy/own-pod-policy.yaml "
-                       "limits what it may change");
-    }
     return rules;
 }
 
 /* An application with an election of its own would wait for ever for a Lease that `run` holds. */
-static bool check_own_election(struct inject *j, json_t *role, const struct inject_needs *needs)
+static void check_own_election(struct inject *j, json_t *role, const struct inject_needs *needs)
 {
     const char *name = tree_text(role, "metadata.name");
     bool may_elect = false;
@@ -116,32 +107,33 @@ static bool check_own_election(struct inject *j, json_t *role, const struct inje
         if (!tree_find(tree_get(rule, "resources"), "", "leases"))
             continue;
         TREE_EACH (lock, needs->locks)
-            if (tree_find(tree_get(rule, "resourceNames"), "", tree_text(lock, "")))
-                return inject_refuse(j, "role %s shows that the application uses the Lease %s itself: give --lock-name with another name",
-                                     name, tree_text(lock, ""));
+            if (tree_find(tree_get(rule, "resourceNames"), "", tree_text(lock, ""))) {
+                inject_suggest(j, "--lock-name", json_sprintf("%s" SUFFIX, tree_text(lock, "")));
+                inject_refuse(j, "role %s shows that the application uses the Lease %s itself: give --lock-name with another name", name,
+                              tree_text(lock, ""));
+            }
         may_elect = may_elect || (!tree_get(rule, "resourceNames") && tree_find(tree_get(rule, "verbs"), "", "update"));
     }
     if (may_elect && tree_find(needs->locks, "", j->name))
-        inject_note(j, "role %s allows Leases: if the application uses the Lease %s itself, give --lock-name", name, j->name);
-    return true;
+        inject_warn(j, "role %s allows Leases: if the application uses the Lease %s itself, give --lock-name", name, j->name);
 }
 
-bool inject_grant_rights(struct inject *j, const struct inject_needs *needs)
+void inject_grant_rights(struct inject *j, const struct inject_needs *needs)
 {
     char name[OBJECT_NAME_MAX + 1];
     if (snprintf(name, sizeof name, "%s" SUFFIX, j->name) > OBJECT_NAME_MAX)
-        return inject_refuse(j, "the name of the workload leaves no room for " SUFFIX ": use at most %zu characters",
-                             OBJECT_NAME_MAX - strlen(SUFFIX));
+        inject_refuse(j, "the name of the workload leaves no room for " SUFFIX ": use at most %zu characters",
+                      OBJECT_NAME_MAX - strlen(SUFFIX));
     if (!j->was_wrapped && (inject_find_nearby(j, "Role", name) || inject_find_nearby(j, "RoleBinding", name)))
-        return inject_refuse(j, "the input has a Role or RoleBinding %s, but inject needs that name: rename or remove it", name);
+        inject_refuse(j, "the input has a Role or RoleBinding %s, but inject needs that name: rename or remove it", name);
     bool takes_new_leases = !j->was_wrapped && !needs->locks_are_configmaps;
     TREE_EACH (object, j->objects)
-        if (takes_new_leases && !check_own_election(j, object, needs))
-            return false;
+        if (takes_new_leases)
+            check_own_election(j, object, needs);
 
     const char *account = choose_account(j, name);
     if (strcmp(account, "default") == 0)
-        inject_note(j, "all Pods with the service account default get the Role %s: if you can, give %s an account of its own", name,
+        inject_warn(j, "all Pods with the service account default get the Role %s: if you can, give %s an account of its own", name,
                     j->name);
     if (!j->was_wrapped)
         provide_token(j, account);
@@ -152,5 +144,4 @@ bool inject_grant_rights(struct inject *j, const struct inject_needs *needs)
     /* A subject without a namespace is in that of the RoleBinding. */
     tree_put(binding, "subjects", json_pack("{ss ss}", "kind", "ServiceAccount", "name", account));
     inject_keep_rights(j, name, account);
-    return true;
 }

@@ -18,6 +18,12 @@ static const char *target_of(const struct inject *j, char ret[TARGET_MAX])
     return ret;
 }
 
+static const char *helm_advice(const struct inject *j)
+{
+    bool is_chart = tree_is(json_object_get(tree_get(j->workload, "metadata.labels"), "app.kubernetes.io/managed-by"), "", "Helm");
+    return is_chart ? "; keep inject as post-renderer, since a `helm upgrade` without it unwraps the application" : "";
+}
+
 /* ---- volumes ---- */
 
 static json_t *claim_of(const struct inject *j, json_t *volume)
@@ -39,54 +45,53 @@ static bool is_for_one_node(const struct inject *j, json_t *volume)
     return modes && !is_shared;
 }
 
-static bool check_volume(struct inject *j, json_t *volume)
+static void check_volume(struct inject *j, json_t *volume)
 {
     const char *name = tree_text(volume, "name"), *claim = tree_text(volume, "persistentVolumeClaim.claimName");
     if (j->request->shared_volumes)
-        return true;
+        return;
+    bool is_unknown = j->request->replicas && claim[0] && !claim_of(j, volume);
+    if (is_unknown || is_for_one_node(j, volume))
+        inject_suggest(j, "--replicas", json_null());
+
     if (is_for_one_node(j, volume))
-        return inject_refuse(j,
-                             "volume %s is ReadWriteOnce, so standbys on other nodes cannot start: keep one replica and omit --replicas, "
-                             "or stop the application and copy its data to a new claim with ReadWriteMany (the access modes of an "
-                             "existing claim are immutable)",
-                             name);
-    if (j->request->replicas && claim[0] && !claim_of(j, volume))
-        return inject_refuse(j,
-                             "claim %s is not in the input, and standbys cannot start if it is ReadWriteOnce: give --shared-volumes if it "
-                             "is ReadWriteMany, or omit --replicas",
-                             claim);
+        inject_refuse(j,
+                      "volume %s is ReadWriteOnce, so standbys on other nodes cannot start: keep one replica and omit --replicas, "
+                      "or stop the application and copy its data to a new claim with ReadWriteMany (the access modes of an "
+                      "existing claim are immutable)",
+                      name);
+    if (is_unknown)
+        inject_refuse(j,
+                      "claim %s is not in the input, and standbys cannot start if it is ReadWriteOnce: give --shared-volumes if it "
+                      "is ReadWriteMany, or keep one replica and omit --replicas",
+                      claim);
     if (tree_get(volume, "hostPath"))
-        inject_note(j, "volume %s is a hostPath: a leader on another node finds other files there", name);
-    bool is_ours = tree_is(volume, "name", PROGRAM_VOLUME) || tree_is(volume, "name", LOCK_VOLUME);
-    if (!is_ours && (tree_get(volume, "emptyDir") || tree_get(volume, "ephemeral")))
-        inject_note(j, "each Pod has its own volume %s: if the next leader needs its files, use a claim with ReadWriteMany", name);
-    return true;
+        inject_warn(j, "volume %s is a hostPath: a leader on another node finds other files there", name);
 }
 
 /* ---- the first rollout ---- */
 
-static bool check_stateful_set(struct inject *j)
+static void check_stateful_set(struct inject *j)
 {
     char target[TARGET_MAX];
     json_t *claim = json_array_get(tree_get(j->workload, "spec.volumeClaimTemplates"), 0);
     json_t *strategy = tree_get(j->workload, "spec.updateStrategy");
     if (claim)
-        return inject_refuse(
+        inject_refuse(
             j,
             "%s has volumeClaimTemplates, so each leader would have other data: replace them by volumes that name a claim (the first Pod's "
             "is %s-%s-0); the field is immutable, so run `kubectl delete %s --cascade=orphan` before you apply",
             j->name, tree_text(claim, "metadata.name"), j->name, target_of(j, target));
     if (j->was_wrapped)
-        return true;
+        return;
 
     if (tree_is(strategy, "type", "OnDelete") || tree_number(strategy, "rollingUpdate.partition", 0) > 0)
-        return inject_refuse(j, "the updateStrategy of %s would keep unwrapped Pods: use RollingUpdate without a partition", j->name);
+        inject_refuse(j, "the updateStrategy of %s would keep unwrapped Pods: use RollingUpdate without a partition", j->name);
     if (!j->request->replicas && replicas_of(j) > 1)
-        return inject_refuse(j,
-                             "StatefulSet %s replaces its Pods one by one, so unwrapped ones would work beside the leader: scale it to 1 "
-                             "first, also in the input; if it is new or wrapped already, give --replicas",
-                             j->name);
-    return true;
+        inject_refuse(j,
+                      "StatefulSet %s replaces its Pods one by one, so unwrapped ones would work beside the leader: scale it to 1 "
+                      "first, also in the input; if it is new or wrapped already, give --replicas",
+                      j->name);
 }
 
 /* Only the output of `kubectl get` can show this. */
@@ -109,7 +114,7 @@ static void recreate(struct inject *j)
 {
     char target[TARGET_MAX];
     if (!tree_is(j->workload, "spec.strategy.type", "Recreate"))
-        inject_note(j,
+        inject_warn(j,
                     "server-side apply cannot switch a running Deployment to Recreate: give Helm 4 --server-side=false, or first run "
                     "`kubectl patch %s -p '{\"spec\":{\"strategy\":{\"type\":\"Recreate\",\"rollingUpdate\":null}}}'`",
                     target_of(j, target));
@@ -122,14 +127,12 @@ static void keep_replicas(struct inject *j)
     if (tree_is(j->workload, "kind", "Deployment"))
         recreate(j);
 
-    if (replicas_of(j) > 1)
-        inject_note(j, "%s keeps its %lld replicas, but only a leader works", j->name, replicas_of(j));
     TREE_EACH (volume, tree_get(j->pod, "volumes"))
         if (is_for_one_node(j, volume))
-            inject_note(j, "volume %s needs a new claim with ReadWriteMany before %s can have standbys", tree_text(volume, "name"),
+            inject_warn(j, "volume %s needs a new claim with ReadWriteMany before %s can have standbys", tree_text(volume, "name"),
                         j->name);
-    inject_note(j, "next step: wait for `kubectl rollout status %s`, then inject with --replicas 3 for standbys and rolling updates",
-                target_of(j, target));
+    inject_next(j, "after applying, wait for `kubectl rollout status %s`, then inject with --replicas 3 for standbys and rolling updates%s",
+                target_of(j, target), helm_advice(j));
 }
 
 /* ---- standbys ---- */
@@ -153,44 +156,44 @@ static void roll_without_gap(struct inject *j)
         tree_set(j->workload, "spec.strategy.rollingUpdate.maxSurge", json_string("100%"));
 }
 
-static bool add_standbys(struct inject *j)
+static void add_standbys(struct inject *j)
 {
-    if (may_have_unwrapped_pods(j))
-        return inject_refuse(j,
-                             "%s may still have unwrapped Pods, which would work beside the leader: apply it without --replicas first, and "
-                             "wait for `kubectl rollout status`",
-                             j->name);
+    if (may_have_unwrapped_pods(j)) {
+        inject_suggest(j, "--replicas", json_null());
+        inject_refuse(j,
+                      "%s may still have unwrapped Pods, which would work beside the leader: apply it without --replicas first, and "
+                      "wait for `kubectl rollout status`",
+                      j->name);
+    }
     tree_set(j->workload, "spec.replicas", json_integer(j->request->replicas));
     if (tree_is(j->workload, "kind", "Deployment"))
         roll_without_gap(j);
     else if (j->request->replicas == 1)
-        inject_note(j, "a StatefulSet with one replica has no old Pod that could take over from a broken version: give --replicas 3");
+        inject_warn(j, "a StatefulSet with one replica has no old Pod that could take over from a broken version: give --replicas 3");
     else
-        inject_note(j, "a StatefulSet starts its worker twice in a rollout: use a Deployment if the Pods need no stable names");
+        inject_warn(j, "a StatefulSet starts its worker twice in a rollout: use a Deployment if the Pods need no stable names");
 
     if (needs_own_node(j->pod))
-        inject_note(j, "with host ports or anti-affinity, each Pod may need its own node, and the rollout of a Deployment one more");
+        inject_warn(j, "with host ports or anti-affinity, each Pod may need its own node, and the rollout of a Deployment one more");
     if (!tree_get(j->workload, "metadata.uid"))
-        inject_note(j, "--replicas is only safe if %s is new, or all its Pods are wrapped: otherwise apply it without --replicas first",
-                    j->name);
-    return true;
+        inject_next(j, "apply the output only if %s is new, or all its Pods are wrapped: otherwise apply it without --replicas first%s",
+                    j->name, helm_advice(j));
 }
 
-bool inject_set_rollout(struct inject *j)
+void inject_set_rollout(struct inject *j)
 {
-    if (tree_is(j->workload, "kind", "StatefulSet") && !check_stateful_set(j))
-        return false;
+    if (tree_is(j->workload, "kind", "StatefulSet"))
+        check_stateful_set(j);
     if (!j->was_wrapped && tree_is_true(j->workload, "spec.paused"))
-        return inject_refuse(j, "%s is paused, so its Pods would stay unwrapped: remove spec.paused", j->name);
+        inject_refuse(j, "%s is paused, so its Pods would stay unwrapped: remove spec.paused", j->name);
 
     bool gets_standbys = j->request->replicas || (!j->was_wrapped && replicas_of(j) > 1);
     TREE_EACH (volume, tree_get(j->pod, "volumes"))
-        if (gets_standbys && !check_volume(j, volume))
-            return false;
+        if (gets_standbys)
+            check_volume(j, volume);
 
     if (j->request->replicas)
-        return add_standbys(j);
-    if (!j->was_wrapped)
+        add_standbys(j);
+    else if (!j->was_wrapped)
         keep_replicas(j);
-    return true;
 }

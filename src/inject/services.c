@@ -21,18 +21,17 @@ static bool is_headless(json_t *service)
     return tree_is(service, "spec.clusterIP", "None") || tree_find(tree_get(service, "spec.clusterIPs"), "", "None");
 }
 
-static bool selects_no_other(struct inject *j, json_t *service, const char *key)
+static void check_others(struct inject *j, json_t *service, const char *key)
 {
     TREE_EACH (other, j->objects) {
         bool serves = tree_is(other, "apiVersion", "apps/v1") && !tree_get(other, "metadata.ownerReferences");
         bool is_neighbour = other != j->workload && inject_is_nearby(j, other, tree_text(other, "kind"));
         if (serves && is_neighbour && selects(service, other, key))
-            return inject_refuse(j,
-                                 "Service %s also selects the Pods of %s, which would lose their traffic: add a label to its selector that "
-                                 "only the Pods of one workload have",
-                                 tree_text(service, "metadata.name"), tree_text(other, "metadata.name"));
+            inject_refuse(j,
+                          "Service %s also selects the Pods of %s, which would lose their traffic: add a label to its selector that "
+                          "only the Pods of one workload have",
+                          tree_text(service, "metadata.name"), tree_text(other, "metadata.name"));
     }
-    return true;
 }
 
 static bool route(struct inject *j, const char *key, const char *value)
@@ -45,18 +44,16 @@ static bool route(struct inject *j, const char *key, const char *value)
             continue;
         const char *name = tree_text(service, "metadata.name");
         if (is_headless(service)) {
-            inject_note(j, "Service %s is headless and stays unchanged, so it also lists standbys", name);
+            inject_warn(j, "Service %s is headless and stays unchanged, so it also lists standbys", name);
             continue;
         }
         if (tree_is_true(service, "spec.publishNotReadyAddresses"))
-            return inject_refuse(j, "Service %s would also reach a leader that has crashed: remove its publishNotReadyAddresses", name);
-        if (!selects_no_other(j, service, key))
-            return false;
+            inject_refuse(j, "Service %s would also reach a leader that has crashed: remove its publishNotReadyAddresses", name);
+        check_others(j, service, key);
         json_object_set_new(tree_get(service, "spec.selector"), key, json_string(value));
         if (!tree_get(j->options, "--label-pod"))
             tree_set(j->options, "--label-pod", json_string(LEADER_LABEL));
         json_array_append(j->services, service);
-        inject_note(j, "Service %s reaches only the leader, by the label %s", name, key);
     }
     return true;
 }
@@ -72,9 +69,10 @@ bool inject_route_services(struct inject *j)
     bool is_routed = route(j, tree_text(key, ""), equals + 1);
     json_decref(key);
 
-    bool may_serve = !j->was_wrapped && tree_get(j->container, "ports");
-    if (may_serve && !tree_get(j->options, "--label-pod"))
-        inject_note(j, "if %s has a Service that is not in the input, add it: otherwise it also sends traffic to standbys", j->name);
+    bool has_own_port = json_array_size(tree_get(j->container, "ports")) > (j->was_wrapped ? 1U : 0U);
+    bool has_standbys = j->request->replicas > 1 || tree_number(j->workload, "spec.replicas", 1) > 1;
+    if (has_own_port && has_standbys && !tree_get(j->options, "--label-pod"))
+        inject_warn(j, "if %s has a Service that is not in the input, add it: otherwise it also sends traffic to standbys", j->name);
     return is_routed;
 }
 

@@ -5,7 +5,7 @@
 
 #include "inject/internal.h"
 
-enum { NAMES_MAX = 1024 };
+enum { NAMES_MAX = 2048 };
 
 /* ---- objects ---- */
 
@@ -119,6 +119,29 @@ static void list_name(char names[NAMES_MAX], const char *name)
     snprintf(names + used, NAMES_MAX - used, "%s%s", used ? ", " : "", name);
 }
 
+static bool is_wanted(const struct inject *j, json_t *object, char ret_full_name[NAMES_MAX / 2])
+{
+    const char *wanted = j->request->workload;
+    snprintf(ret_full_name, NAMES_MAX / 2, "%s/%s", tree_text(object, "kind"), tree_text(object, "metadata.name"));
+    return !wanted || tree_is(object, "metadata.name", wanted) || strcasecmp(ret_full_name, wanted) == 0;
+}
+
+/* Returns false if the user may have meant a workload of another kind. */
+static bool check_kinds(struct inject *j)
+{
+    char full[NAMES_MAX / 2];
+    TREE_EACH (object, j->objects) {
+        bool has_template =
+            tree_get(object, "spec.template") || tree_get(object, "spec.jobTemplate") || tree_get(object, "spec.workloadRef");
+        if ((has_template || tree_is(object, "kind", "Pod")) && is_wanted(j, object, full))
+            inject_refuse(
+                j,
+                "the kind of %s is not supported: make it a Deployment or StatefulSet, or add `leasehold run` by hand (deploy/README.md)",
+                full);
+    }
+    return json_array_size(j->refusals) == 0;
+}
+
 static bool refuse_without_workload(struct inject *j)
 {
     const char *kind;
@@ -145,18 +168,22 @@ static bool choose_workload(struct inject *j)
     TREE_EACH (object, j->objects) {
         if (!tree_is(object, "kind", "Deployment") && !tree_is(object, "kind", "StatefulSet"))
             continue;
-        snprintf(full, sizeof full, "%s/%s", tree_text(object, "kind"), tree_text(object, "metadata.name"));
-        list_name(names, full);
-        if (!wanted || tree_is(object, "metadata.name", wanted) || strcasecmp(full, wanted) == 0) {
+        if (is_wanted(j, object, full)) {
             j->workload = object;
             count++;
         }
+        list_name(names, full);
     }
 
-    if (count == 1)
-        return true;
+    if (count == 0 && !check_kinds(j))
+        return false;
     if (!names[0])
         return refuse_without_workload(j);
+    j->has_workloads = true;
+    if (count == 1)
+        return true;
+
+    inject_suggest(j, "--workload", json_string("KIND/NAME"));
     if (!wanted)
         return inject_refuse(j, "the input has several workloads: give --workload with one of %s", names);
     if (count == 0)
@@ -164,6 +191,7 @@ static bool choose_workload(struct inject *j)
     return inject_refuse(j, "several workloads are named '%s': give --workload KIND/NAME, or pass one namespace at a time", wanted);
 }
 
+/* If the user must choose, the other checks go on with the container that kubectl would choose. */
 static bool choose_container(struct inject *j)
 {
     const char *wanted = j->request->container;
@@ -181,10 +209,16 @@ static bool choose_container(struct inject *j)
         return true;
     }
 
-    if (!wanted && json_array_size(containers) > 1)
-        return inject_refuse(j, "%s has several containers: give --container with one of %s", j->name, names);
-    j->container = wanted ? tree_find(containers, "name", wanted) : json_array_get(containers, 0);
-    return j->container || inject_refuse(j, "%s has no such container: give --container with one of %s", j->name, names);
+    bool is_only_one = !wanted && json_array_size(containers) == 1;
+    j->container = is_only_one ? json_array_get(containers, 0) : tree_find(containers, "name", wanted ? wanted : "");
+    if (j->container)
+        return true;
+
+    const char *usual = tree_annotation(tree_get(j->workload, "spec.template"), "kubectl.kubernetes.io/default-container");
+    j->container = tree_find(containers, "name", usual) ? tree_find(containers, "name", usual) : json_array_get(containers, 0);
+    inject_refuse(j, "%s has %s: give --container with one of %s", j->name, wanted ? "no such container" : "several containers", names);
+    inject_suggest(j, "--container", json_string(tree_text(j->container, "name")));
+    return true;
 }
 
 bool inject_find_workload(struct inject *j)
@@ -198,7 +232,7 @@ bool inject_find_workload(struct inject *j)
         return inject_refuse(j, "the workload has the invalid metadata.name '%s': begin it with a-z or 0-9, since it also names the lock",
                              j->name);
     if (!tree_is(j->workload, "apiVersion", "apps/v1"))
-        return inject_refuse(j, "%s has the apiVersion '%s': convert it to apps/v1", j->name, tree_text(j->workload, "apiVersion"));
+        inject_refuse(j, "%s has the apiVersion '%s': convert it to apps/v1", j->name, tree_text(j->workload, "apiVersion"));
     if (!check_fields(j, j->workload, workload_fields))
         return false;
     if (!tree_get(j->workload, "spec.selector") || json_array_size(tree_get(j->pod, "containers")) == 0)
@@ -206,5 +240,7 @@ bool inject_find_workload(struct inject *j)
 
     if (!choose_container(j) || !check_fields(j, j->container, container_fields))
         return false;
-    return !tree_is(j->container, "image", "") || inject_refuse(j, "the container of %s has no image: name one", j->name);
+    if (tree_is(j->container, "image", ""))
+        inject_refuse(j, "the container of %s has no image: name one", j->name);
+    return true;
 }

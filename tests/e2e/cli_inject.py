@@ -171,7 +171,6 @@ def kept(text):
 def test_outlive_keeps_the_permissions():
     done = call(IMAGE, "--outlive=1h")
     assert kept(done.stdout) == kept((ROOT / "deploy/outlive.yaml").read_text()) == ["ServiceAccount", "Role", "RoleBinding"]
-    assert "first delete reports with --cascade=foreground" in done.stderr
     assert kept(inject()) == []
 
 

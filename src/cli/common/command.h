@@ -111,6 +111,8 @@ bool flags_error(char message[FLAGS_MESSAGE_MAX], const char *format, ...) __att
 bool flags_has_setting(const struct command *command, const struct setting *setting);
 /* Returns true if a file of settings can set this option of `run`. */
 bool flags_is_key_of_files(const char *name);
+/* Returns why `inject` cannot pass this option of `run` on to a Pod, or NULL. */
+const char *flags_objection_for_pod(const char *name);
 /* Prints the usage and the summary of a command. */
 void flags_print_usage(const struct command *command);
 /* Prints the help: all options, or if command->first is set, perhaps only these. */

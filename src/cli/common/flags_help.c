@@ -28,6 +28,34 @@ bool flags_is_key_of_files(const char *name)
     return !is_among("force startup-probe liveness-probe readiness-probe revision healthy-after", name);
 }
 
+const char *flags_objection_for_pod(const char *name)
+{
+    static const struct {
+        const char *names, *reason;
+    } objections[] = {
+        { "namespace", "the lock is in the namespace of the Pods; give the namespace to kubectl or Helm" },
+        { "kubeconfig context cluster user as as-uid as-group as-user-extra",
+          "inject contacts no server, and the Pods use their service account; give it to kubectl or Helm" },
+        { "config", "the Role and the sidecar depend on the settings in that file; give them as options" },
+        { "identity local-lock revision", "each Pod gets its own; omit it" },
+        { "in-application", "inject sets it as a variable; omit it" },
+        { "once-every", "Kubernetes would restart the container after each run; use a CronJob" },
+    };
+    for (size_t i = 0; i < sizeof objections / sizeof *objections; i++)
+        if (is_among(objections[i].names, name))
+            return objections[i].reason;
+
+    const struct setting *setting = setting_find(name);
+    return setting && setting->type == SETTING_SECRET ? "its value would be in the manifest; mount a Secret, and name a file" : NULL;
+}
+
+/* False for an option that the command reads only to say why it rejects it. */
+static bool is_offered(const struct command *command, const char *name)
+{
+    bool needs_once_every = is_among("rerun force skipped-status", name);
+    return !(command->traits & COMMAND_IS_FOR_POD) || !(needs_once_every || flags_objection_for_pod(name));
+}
+
 /* True if a flag without a value means yes, as in kubectl. */
 static bool is_switch(const struct setting *setting)
 {
@@ -103,7 +131,8 @@ static void print_settings(const struct command *command, enum section section, 
 {
     for (size_t i = 0; i < SETTINGS; i++) {
         const struct setting *s = &settings_table[i];
-        if (!flags_has_setting(command, s) || section_of(s) != section || is_first(command, s->name))
+        bool is_listed = flags_has_setting(command, s) && is_offered(command, s->name);
+        if (!is_listed || section_of(s) != section || is_first(command, s->name))
             continue;
         fputs(title, stdout);
         title = "";
@@ -164,7 +193,7 @@ static void print_sources(const struct command *command)
 {
     if (command->traits & COMMAND_IS_FOR_POD) {
         printf("\nThe options of `run`, also -o and -v, go into the manifest, and name files in\n"
-               "the Pod. Those that cannot work there are rejected with the reason.\n");
+               "the Pod. Those that cannot work there are not listed.\n");
         return;
     }
     printf("\nYou can also set each %s in the --config file (lease-duration = 15s),\n"
@@ -196,10 +225,11 @@ void flags_print_help(const struct command *command, bool all)
     }
     fputs(command->first ? "\nMore options:\n" : "", stdout);
     for (const struct flag *f = command->flags; f && f->name; f++)
-        if (!is_first(command, f->name))
+        if (is_offered(command, f->name) && !is_first(command, f->name))
             flags_print_flag(f);
     print_settings(command, EVERYDAY, "");
-    flags_print_flag(&config_flag);
+    if (is_offered(command, config_flag.name))
+        flags_print_flag(&config_flag);
     print_settings(command, RARE, "\nFor unusual timing, clocks, or candidates of other projects:\n");
     print_settings(command, SERVER, "\nThe API server and its user; usually the kubeconfig has all of this:\n");
     if (command->settings)
@@ -210,18 +240,20 @@ void flags_print_help(const struct command *command, bool all)
 void flags_visit(const struct command *command, flags_visitor *visit, void *context)
 {
     for (const struct flag *f = command->flags; f && f->name; f++)
-        visit(context, f, NULL);
+        if (is_offered(command, f->name))
+            visit(context, f, NULL);
     if (command->traits & COMMAND_READS_WORDS)
         return;
     for (size_t i = 0; i < SETTINGS; i++) {
         const struct setting *s = &settings_table[i];
-        if (!flags_has_setting(command, s))
+        if (!flags_has_setting(command, s) || !is_offered(command, s->name))
             continue;
         struct flag flag = { s->name, i == SETTING_NAMESPACE ? 'n' : 0, is_switch(s) ? NULL : s->placeholder, s->help };
         visit(context, &flag, s->choices);
     }
     visit(context, &output_flag, command->traits & COMMAND_PRINTS_TABLES ? "text|json|wide|name|yaml" : "text|json");
-    visit(context, &config_flag, NULL);
+    if (is_offered(command, config_flag.name))
+        visit(context, &config_flag, NULL);
     visit(context, &verbose_flag, NULL);
     visit(context, &help_flag, NULL);
 }

@@ -1,5 +1,6 @@
 #include "cli/inject/command.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -7,6 +8,7 @@
 #include "base/time.h"
 #include "cli/common/flags_rules.h"
 #include "cli/common/log.h"
+#include "cli/common/text.h"
 #include "cli/run/config.h"
 #include "inject/inject.h"
 #include "inject/stream.h"
@@ -47,37 +49,13 @@ static void *allocate(size_t size)
 
 /* ---- the request ---- */
 
-/* Returns why an option of `run` cannot be passed on, or NULL. */
-static const char *objection_to(const char *name)
-{
-    static const struct {
-        const char *names, *reason;
-    } objections[] = {
-        { " namespace ", "the lock is in the namespace of the Pods; give the namespace to kubectl or Helm" },
-        { " kubeconfig context cluster user as as-uid as-group as-user-extra ",
-          "inject contacts no server, and the Pods use their service account; give it to kubectl or Helm" },
-        { " config ", "the Role and the sidecar depend on the settings in that file; give them as options" },
-        { " identity local-lock revision ", "each Pod gets its own; omit it" },
-        { " in-application ", "inject sets it as a variable; omit it" },
-        { " once-every ", "Kubernetes would restart the container after each run; use a CronJob" },
-    };
-    char word[64];
-    snprintf(word, sizeof word, " %s ", name);
-    for (size_t i = 0; i < sizeof objections / sizeof *objections; i++)
-        if (strstr(objections[i].names, word))
-            return objections[i].reason;
-
-    const struct setting *setting = setting_find(name);
-    return setting && setting->type == SETTING_SECRET ? "its value would be in the manifest; mount a Secret, and name a file" : NULL;
-}
-
 /* `value` is NULL if the option was not given. Returns false after printing an error. */
 static bool pass_on(json_t *options, const char *name, const char *value, bool is_switch)
 {
     char key[64];
     if (!value)
         return true;
-    const char *objection = objection_to(name);
+    const char *objection = flags_objection_for_pod(name);
     if (objection) {
         cli_log("inject", "--%s cannot be used with inject: %s", name, objection);
         return false;
@@ -204,6 +182,75 @@ static bool read_run(json_t *words, const struct command *run, const struct comm
     return is_valid;
 }
 
+/* ---- messages ---- */
+
+static void print_notes(const struct inject *j)
+{
+    TREE_EACH (warning, j->warnings)
+        cli_log("inject", "warning: %s", tree_text(warning, ""));
+    TREE_EACH (step, j->steps)
+        cli_log("inject", "next step: %s", tree_text(step, ""));
+    TREE_EACH (command, j->commands)
+        fprintf(stderr, "  %s\n", tree_text(command, ""));
+}
+
+/* Quotes the word for a shell. It can come from the input, so it must not control the terminal. */
+static void print_word(const char *before, const char *word)
+{
+    bool is_plain = word[0] && !word[strspn(word, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.,:/=@")];
+    const char *quote = is_plain ? "" : "'";
+    fprintf(stderr, "%s%s", before, quote);
+    for (const unsigned char *at = (const unsigned char *)word; *at; at++) {
+        if (*at == '\'')
+            fputs("'\\''", stderr);
+        else
+            fputc(iscntrl(*at) && !strchr("\t\n", *at) ? '?' : *at, stderr);
+    }
+    fputs(quote, stderr);
+}
+
+static void print_next_try(const struct inject *j, const struct arguments *a)
+{
+    char name[64];
+    const char *option;
+    json_t *value;
+    int options_end = a->rest ? a->words_count - a->rest_count - 1 : a->words_count;
+
+    fprintf(stderr, "  %s", program_name);
+    for (int i = 0; i < options_end; i++) {
+        snprintf(name, sizeof name, "%.*s", (int)strcspn(a->words[i], "="), a->words[i]);
+        if (!json_object_get(j->changes, name))
+            print_word(" ", a->words[i]);
+        else if (!strchr(a->words[i], '='))
+            i++; /* its value */
+    }
+    json_object_foreach(j->changes, option, value)
+    {
+        if (json_is_null(value))
+            continue;
+        print_word(" ", option);
+        print_word("=", tree_text(value, ""));
+    }
+    for (int i = 0; i < a->rest_count; i++)
+        print_word(i == 0 ? " -- " : " ", a->rest[i]);
+    fputs(j->lookup ? " WORDS\n" : "\n", stderr);
+}
+
+static void print_refusals(const struct inject *j, const struct arguments *a)
+{
+    TREE_EACH (refusal, j->refusals)
+        cli_log("inject", "%s", tree_text(refusal, ""));
+    if (json_array_size(j->refusals) == 0 || !j->has_workloads)
+        return;
+
+    cli_log("inject", "next step: %s",
+            j->lookup ? "pull the image, and paste the output of the first command in place of WORDS:" : "after these changes, try:");
+    TREE_EACH (word, j->lookup)
+        print_word(word_at == 0 ? "  " : " ", tree_text(word, ""));
+    fputs(j->lookup ? "\n" : "", stderr);
+    print_next_try(j, a);
+}
+
 /* ---- input and output ---- */
 
 /* Reads up to one byte more than the limit. Returns false after printing an error. */
@@ -220,23 +267,7 @@ static bool read_input(const char *path, char *ret, size_t *ret_size)
     return is_read;
 }
 
-static int print_manifests(struct inject *j, const struct inject_needs *needs)
-{
-    char *output = inject_render(j, needs);
-    if (!output)
-        return EXIT_FAILED;
-    TREE_EACH (warning, j->warnings)
-        cli_log("inject", "%s", tree_text(warning, ""));
-    TREE_EACH (step, j->steps)
-        cli_log("inject", "next step: %s", tree_text(step, ""));
-    TREE_EACH (command, j->commands)
-        fprintf(stderr, "  %s\n", tree_text(command, ""));
-    fputs(output, stdout);
-    free(output);
-    return EXIT_OK;
-}
-
-static int filter(const struct inject_request *request, const char *path, const struct command *run, const struct command *release)
+static int filter(const struct arguments *a, const struct inject_request *request, const struct command *run, const struct command *release)
 {
     struct inject_needs needs = { .groups = json_array(), .locks = json_array(), .release_options = json_array() };
     struct inject j = { .run = NULL };
@@ -244,12 +275,19 @@ static int filter(const struct inject_request *request, const char *path, const 
     size_t size;
     int code = EXIT_FAILED;
 
-    if (read_input(path, input, &size) && inject_plan(request, input, size, &j))
-        code = read_run(j.run, run, release, &needs) ? print_manifests(&j, &needs) : EXIT_USAGE;
-    TREE_EACH (refusal, j.refusals) {
-        cli_log("inject", "%s", tree_text(refusal, ""));
-        code = EXIT_FAILED;
+    if (read_input(a->operands[0], input, &size) && inject_plan(request, input, size, &j)) {
+        bool is_valid = read_run(j.run, run, release, &needs);
+        if (json_array_size(j.refusals) == 0 && !is_valid)
+            code = EXIT_USAGE;
+        char *output = inject_render(&j, &needs);
+        if (output && is_valid) {
+            print_notes(&j);
+            fputs(output, stdout);
+            code = EXIT_OK;
+        }
+        free(output);
     }
+    print_refusals(&j, a);
 
     inject_free(&j);
     free(input);
@@ -265,7 +303,7 @@ int cli_inject(struct arguments *a, const struct command *run, const struct comm
     struct inject_request request = { .options = json_object(), .command = json_array() };
     int code = read_request(a, &request);
     if (code == EXIT_OK)
-        code = filter(&request, a->operands[0], run, release);
+        code = filter(a, &request, run, release);
     json_decref(request.options);
     json_decref(request.command);
     return code;

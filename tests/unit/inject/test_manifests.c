@@ -98,13 +98,13 @@ static void the_user_names_one(void **state)
     CHECK(.beside = OTHER, .error = "--workload with one of Deployment/app, StatefulSet/db");
     CHECK(.beside = OTHER, .request.workload = "deployment/app", .has = "- run - app");
     CHECK(.request.workload = "db", .error = "no workload 'db'");
-    CHECK(.top = "kind: DaemonSet", .error = "no Deployment");
-    CHECK(.top = "kind: deployment", .beside = SERVICE(""), .error = "only 'deployment', 'Service':");
-    CHECK(.top = "kind: Service", .beside = SERVICE(""), .error = "only 'Service':");
+    CHECK(.top = "kind: DaemonSet", .error = "the kind of DaemonSet/app is not supported");
+    CHECK(.top = "kind: deployment", .beside = SERVICE(""), .error = "the kind of deployment/app");
+    CHECK(.top = "kind: Secret, spec: {}", .beside = SERVICE(""), .error = "only 'Secret', 'Service':");
     CHECK(.top = "metadata: {name: -app}", .error = "metadata.name '-app'");
     free(pass((struct example){ .error = "the input is empty" }, "# nothing\n"));
     CHECK(.pod = two, .error = "--container with one of c, d");
-    CHECK(.pod = two, .request.container = "d", .has = "name: c image: own command: - work - name: d", .note = "c also runs in standbys");
+    CHECK(.pod = two, .request.container = "d", .has = "name: c image: own command: - work - name: d");
     CHECK(.pod = two, .container = WRAPPED, .request.container = "d", .error = "wrapped already");
 }
 
@@ -144,7 +144,7 @@ static void rollout_begins_with_recreate(void **state)
     (void)state;
     CHECK(.has = "strategy: type: Recreate", .lacks = "replicas", .note = "--replicas 3");
     CHECK(.spec = "replicas: 0, strategy: {rollingUpdate: {maxSurge: 1}}", .has = "replicas: 0", .lacks = "rollingUpdate");
-    CHECK(.spec = "replicas: 2", .has = "replicas: 2", .note = "only a leader works");
+    CHECK(.spec = "replicas: 2", .has = "replicas: 2");
     CHECK(.top = "metadata: {name: app, namespace: ns}", .note = "rollout status deployment app -n ns");
     CHECK(.spec = "paused: yes", .error = "spec.paused");
 }
@@ -155,7 +155,7 @@ static void rollout_gets_standbys_later(void **state)
     const struct inject_request three = { .replicas = 3 };
     const char *recreate = "strategy: {type: Recreate}";
     CHECK(.request = three, .has = "replicas: 3 strategy: type: RollingUpdate rollingUpdate: maxUnavailable: 0 maxSurge: 100%");
-    CHECK(.request = three, .spec = "strategy: {rollingUpdate: {maxSurge: 1}}", .has = "maxSurge: 1 ", .note = "only safe if");
+    CHECK(.request = three, .spec = "strategy: {rollingUpdate: {maxSurge: 1}}", .has = "maxSurge: 1 ", .note = "only if app is new");
     CHECK(.request = three, .spec = "strategy: {rollingUpdate: {maxSurge: 0}}", .has = "maxSurge: 100%");
     CHECK(.request = three, .pod = "hostNetwork: true", .note = "its own node");
     CHECK(.request = three, .top = "metadata: {name: app, uid: u}", .error = "without --replicas first");
@@ -215,7 +215,7 @@ static void volumes(void **state)
     CHECK(.pod = VOLUME, .beside = CLAIM("ReadWriteMany"), .request.replicas = 3);
     CHECK(.pod = VOLUME, .request.replicas = 3, .error = "--shared-volumes");
     CHECK(.pod = VOLUME, .request = { .replicas = 3, .shared_volumes = true });
-    CHECK(.pod = "volumes: [{name: v, emptyDir: {}}]", .request.replicas = 3, .note = "its own volume v");
+    CHECK(.pod = "volumes: [{name: v, emptyDir: {}}]", .request.replicas = 3, .no_note = "volume v");
     CHECK(.pod = "volumes: [{name: v, azureDisk: {}}]", .request.replicas = 3, .error = "volume v is ReadWriteOnce");
 }
 
@@ -224,7 +224,7 @@ static void services(void **state)
     (void)state;
     CHECK(.beside = SERVICE("selector: {app: a}, publishNotReadyAddresses: true"), .error = "remove its publishNotReadyAddresses");
     const char *ours = SERVICE("selector: {app: a}");
-    CHECK(.beside = ours, .has = "selector: app: a leasehold.dev/leader: \"true\"", .note = "own-pod-policy.yaml");
+    CHECK(.beside = ours, .has = "selector: app: a leasehold.dev/leader: \"true\"");
     CHECK(.beside = ours, .has = "- pods verbs: - patch");
     CHECK(.beside = "{kind: List, items: [" SERVICE("selector: {app: a}") "]}", .has = "--label-pod=leasehold.dev/leader=true");
     CHECK(.beside = SERVICE("selector: {app: a}, clusterIP: None"), .lacks = "leader", .note = "headless");
@@ -250,7 +250,7 @@ static void probes_and_ports(void **state)
 static void accounts(void **state)
 {
     (void)state;
-    CHECK(.has = "serviceAccountName: app-leasehold serviceAccount: app-leasehold", .note = "imagePullSecrets");
+    CHECK(.has = "serviceAccountName: app-leasehold serviceAccount: app-leasehold");
     CHECK(.beside = "{kind: RoleBinding, subjects: [{kind: ServiceAccount, name: default}]}", .lacks = "serviceAccountName");
     CHECK(.pod = "serviceAccount: own", .has = "subjects: - kind: ServiceAccount name: own");
     CHECK(.pod = "serviceAccountName: default", .has = "automountServiceAccountToken: true", .note = "an account of its own");
@@ -262,7 +262,7 @@ static void accounts(void **state)
 static void added_containers(void **state)
 {
     (void)state;
-    CHECK(.has = "name: leasehold-release image: own restartPolicy: Always", .lacks = "runAs", .note = "1.29");
+    CHECK(.has = "name: leasehold-release image: own restartPolicy: Always", .lacks = "runAs");
     CHECK(.container = "securityContext: {runAsUser: 7, runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}",
           .has = "drop: - ALL runAsUser: 7 runAsNonRoot: true seccompProfile: type: RuntimeDefault");
     CHECK(.container = "resources: {limits: {cpu: 1, memory: 1Gi}}",
