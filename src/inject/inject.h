@@ -10,7 +10,7 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-enum { INJECT_MESSAGE_MAX = 4096 };
+enum { INJECT_MESSAGE_MAX = 4096, INJECT_MESSAGES_MAX = 100 };
 
 /* Borrowed until inject_free(). */
 struct inject_request {
@@ -32,14 +32,13 @@ struct inject_needs {
 };
 
 struct inject {
-    json_t *run;        /* the command line, from the word "run" on */
-    json_t *refusals;   /* sentences; if there is one, there is no output */
-    json_t *warnings;   /* sentences about the output */
-    json_t *steps;      /* sentences: what to do with the output */
-    json_t *commands;   /* lines for a shell, which the last step introduces */
-    json_t *changes;    /* options for the next try after a refusal, like {"--container": "web"}; null: omit it */
-    json_t *lookup;     /* the words of a command that prints the end of the next try, or NULL */
-    bool has_workloads; /* otherwise no command line can help */
+    json_t *run;      /* the command line, from the word "run" on */
+    json_t *refusals; /* sentences; if there is one, there is no output */
+    json_t *warnings; /* sentences about the output */
+    json_t *steps;    /* sentences: what to do with the output */
+    json_t *commands; /* lines for a shell, which the last step introduces */
+    json_t *changes;  /* options for the next try after a refusal, like {"--container": "web"}; null: omit it */
+    json_t *lookup;   /* the words of a command that prints the end of the next try, or NULL */
 
     /* The rest is private. */
     const struct inject_request *request;

@@ -25,14 +25,14 @@
 
 enum { DEFAULT_GRACE_S = 30 }; /* Kubernetes' */
 
-/* report.c. Each message is one sentence, and is printed once. inject_refuse() returns false. */
-bool inject_refuse(struct inject *j, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* report.c. Adds a sentence, unless the list has it. Returns false. */
+bool inject_report(json_t *list, const char *format, ...) __attribute__((format(printf, 2, 3)));
+#define inject_refuse(j, ...) inject_report((j)->refusals, __VA_ARGS__)
 /* Only for what this input makes likely to hurt. What holds for every input belongs into docs/inject.md. */
-void inject_warn(struct inject *j, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* What the user must do with the output. The steps are printed last, in the order of the calls. */
-void inject_next(struct inject *j, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* Changes an option in the command line that the user gets after a refusal. Takes over `value`. json_null() omits the option. */
-void inject_suggest(struct inject *j, const char *option, json_t *value);
+#define inject_warn(j, ...) inject_report((j)->warnings, __VA_ARGS__)
+#define inject_next(j, ...) inject_report((j)->steps, __VA_ARGS__)
+/* Takes over `value`, for `changes` in inject.h. */
+#define inject_suggest(j, option, value) json_object_set_new((j)->changes, option, value)
 
 /* workload.c */
 bool inject_find_workload(struct inject *j);
@@ -47,17 +47,17 @@ void inject_read_command(struct inject *j);
 void inject_complete_command(struct inject *j);
 
 /* port.c */
-bool inject_find_port(struct inject *j);
+void inject_find_port(struct inject *j);
 /* Returns the port of an address that means all interfaces, like ":80". Otherwise 0. */
 int inject_port_of(const char *address);
 
 /* services.c */
-bool inject_route_services(struct inject *j);
+void inject_route_services(struct inject *j);
 void inject_announce_rollout(struct inject *j);
 
 /* outlive.c */
 bool inject_outlives(const struct inject *j);
-bool inject_complete_outlive(struct inject *j);
+void inject_complete_outlive(struct inject *j);
 void inject_mount_key(struct inject *j);
 /* Lets the Role, its binding and the account survive an uninstall. `name` is that of the objects that we add. */
 void inject_keep_rights(struct inject *j, const char *name, const char *account);
@@ -67,7 +67,7 @@ void inject_check_network(struct inject *j);                                   /
 void inject_allow_kill(struct inject *j);                                      /* capabilities.c */
 void inject_check_hazards(struct inject *j);                                   /* hazards.c */
 void inject_set_rollout(struct inject *j);                                     /* rollout.c */
-bool inject_take_probes(struct inject *j);                                     /* probes.c */
+void inject_take_probes(struct inject *j);                                     /* probes.c */
 void inject_plan_readiness(struct inject *j);                                  /* readiness.c */
 void inject_set_readiness(struct inject *j, const struct inject_needs *needs); /* readiness.c */
 void inject_grant_rights(struct inject *j, const struct inject_needs *needs);  /* rights.c */

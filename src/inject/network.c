@@ -32,12 +32,13 @@ void inject_check_network(struct inject *j)
         if (!inject_is_nearby(j, policy, "NetworkPolicy") ||
             !tree_selects(tree_get(spec, "podSelector.matchLabels"), tree_get(j->workload, POD_LABELS)))
             continue;
-        if (types ? tree_find(types, "", "Egress") : json_array_get(tree_get(spec, "egress"), 0))
+        bool is_egress = types ? tree_find(types, "", "Egress") : json_array_get(tree_get(spec, "egress"), 0);
+        if (is_egress)
             egress = tree_text(policy, "metadata.name");
         if (!types || tree_find(types, "", "Ingress"))
             ingress = tree_text(policy, "metadata.name");
         TREE_EACH (rule, tree_get(spec, "egress"))
-            has_server = has_server || reaches_server(rule);
+            has_server = has_server || (is_egress && reaches_server(rule));
         TREE_EACH (rule, tree_get(spec, "ingress"))
             has_messages = has_messages || allows(rule, "UDP", inject_port_of(address));
     }

@@ -23,14 +23,14 @@ static void forget(struct inject *j, const char *option)
         json_object_del(j->options, option);
 }
 
-bool inject_complete_outlive(struct inject *j)
+void inject_complete_outlive(struct inject *j)
 {
     if (json_is_false(tree_get(j->options, "--outlive"))) {
         forget(j, "--outlive-key-file");
         forget(j, "--outlive-address");
     }
     if (!inject_outlives(j))
-        return true;
+        return;
 
     if (!tree_get(j->options, "--outlive-key-file"))
         tree_set(j->options, "--outlive-key-file", json_string(KEY_FILE));
@@ -40,7 +40,8 @@ bool inject_complete_outlive(struct inject *j)
 
     const char *address = tree_text(j->options, "--outlive-address");
     bool suits_each_pod = inject_port_of(address) || strstr(address, "$(");
-    return suits_each_pod || inject_refuse(j, "not every Pod can receive at --outlive-address '%s': write :PORT", address);
+    if (!suits_each_pod)
+        inject_refuse(j, "not every Pod can receive at --outlive-address '%s': write :PORT", address);
 }
 
 /* Returns "" if the Pods get no key from us. */

@@ -63,18 +63,15 @@ int inject_port_of(const char *address)
     return 0;
 }
 
-static bool read_port(struct inject *j)
+void inject_find_port(struct inject *j)
 {
+    if (!tree_get(j->options, "--http") && !choose_port(j))
+        return;
+
     const char *address = tree_text(j->options, "--http");
     j->port = inject_port_of(address);
     if (j->port == 0)
-        return inject_refuse(j, "the kubelet cannot probe --http '%s': write :PORT", address);
-    if (declares(tree_get(j->pod, "containers"), j->port) || declares(tree_get(j->pod, "initContainers"), j->port))
-        return inject_refuse(j, "%s uses port %d itself: give another one to --http", j->name, j->port);
-    return true;
-}
-
-bool inject_find_port(struct inject *j)
-{
-    return tree_get(j->options, "--http") ? read_port(j) : choose_port(j);
+        inject_refuse(j, "the kubelet cannot probe --http '%s': write :PORT", address);
+    else if (declares(tree_get(j->pod, "containers"), j->port) || declares(tree_get(j->pod, "initContainers"), j->port))
+        inject_refuse(j, "%s uses port %d itself: give another one to --http", j->name, j->port);
 }

@@ -45,18 +45,17 @@ static json_t *to_json(json_t *node)
     return copy;
 }
 
-static bool resolve_address(struct inject *j, const char *field, json_t *action)
+static void resolve_address(struct inject *j, const char *field, json_t *action)
 {
     const char *name = tree_text(action, "port");
     if (action && tree_is(action, "host", "")) /* the kubelet asks this address, and the worker may not listen on any other */
         tree_set(action, "host", json_string(POD_ADDRESS));
     if (!name[0])
-        return true;
+        return;
     json_int_t number = tree_number(tree_find(tree_get(j->container, "ports"), "name", name), "containerPort", 0);
     if (number == 0)
-        return inject_refuse(j, "the %s of %s names the port '%s', which its container lacks: write the number", field, j->name, name);
-    tree_set(action, "port", json_integer(number));
-    return true;
+        inject_refuse(j, "the %s of %s names the port '%s', which its container lacks: write the number", field, j->name, name);
+    tree_set(action, "port", json_integer(number ? number : 1)); /* so that the caller reports no second error */
 }
 
 /* Replaces $(NAME) and $$ as the kubelet does in the command of a probe: it knows only the values in the manifest. Returns false if the
@@ -96,22 +95,30 @@ static int append_escaped(const char *text, size_t size, void *buffer)
     return b->is_full ? -1 : 0;
 }
 
-static bool take_probe(struct inject *j, const char *field, const char *option, json_t *probe)
+static void take_probe(struct inject *j, const char *field, const char *option, json_t *probe)
 {
     struct buffer b = { .size = 0 };
     bool fits = true;
-    if (!resolve_address(j, field, tree_get(probe, "httpGet")) || !resolve_address(j, field, tree_get(probe, "tcpSocket")))
-        return false;
+    bool is_grpc = tree_get(probe, "grpc");
+    if (is_grpc) {
+        inject_refuse(j, "the %s of %s has grpc, which is not supported: use tcpSocket, or exec with grpc_health_probe", field, j->name);
+        tree_set(probe, "tcpSocket.port", json_integer(tree_number(probe, "grpc.port", 0)));
+        json_object_del(probe, "grpc");
+    }
+    resolve_address(j, field, tree_get(probe, "httpGet"));
+    resolve_address(j, field, tree_get(probe, "tcpSocket"));
     TREE_EACH (word, tree_get(probe, "exec.command"))
         fits = fits && expand(word, tree_get(j->container, "env"));
 
     if (!fits || json_dump_callback(probe, append_escaped, &b, JSON_COMPACT | JSON_SORT_KEYS) != 0)
-        return inject_refuse(j, "the %s of %s has more than %d bytes: move its command to a script", field, j->name, PROBE_BYTES_MAX);
-    tree_set(j->options, option, json_stringn(b.text, b.size));
-    return true;
+        inject_refuse(j, "the %s of %s has more than %d bytes: move its command to a script", field, j->name, PROBE_BYTES_MAX);
+    else
+        tree_set(j->options, option, json_stringn(b.text, b.size));
+    if (is_grpc)
+        inject_suggest(j, option, json_incref(tree_get(j->options, option)));
 }
 
-bool inject_take_probes(struct inject *j)
+void inject_take_probes(struct inject *j)
 {
     static const struct {
         const char *field, *option;
@@ -124,11 +131,9 @@ bool inject_take_probes(struct inject *j)
         if (!present || (j->was_wrapped && tree_is(present, "httpGet.port", PORT_NAME)))
             continue;
         json_t *probe = to_json(present);
-        bool is_taken = tree_get(j->request->options, kinds[i].option) || take_probe(j, kinds[i].field, kinds[i].option, probe);
+        if (!tree_get(j->request->options, kinds[i].option))
+            take_probe(j, kinds[i].field, kinds[i].option, probe);
         json_decref(probe);
-        if (!is_taken)
-            return false;
         json_object_del(j->container, kinds[i].field);
     }
-    return true;
 }

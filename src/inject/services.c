@@ -34,10 +34,10 @@ static void check_others(struct inject *j, json_t *service, const char *key)
     }
 }
 
-static bool route(struct inject *j, const char *key, const char *value)
+static void route(struct inject *j, const char *key, const char *value)
 {
     if (json_object_get(tree_get(j->workload, POD_LABELS), key))
-        return inject_refuse(j, "all Pods of %s have the label %s: give --label-pod another key", j->name, key);
+        inject_refuse(j, "all Pods of %s have the label %s: give --label-pod another key", j->name, key);
 
     TREE_EACH (service, j->objects) {
         if (!inject_is_nearby(j, service, "Service") || !selects(service, j->workload, key))
@@ -55,25 +55,23 @@ static bool route(struct inject *j, const char *key, const char *value)
             tree_set(j->options, "--label-pod", json_string(LEADER_LABEL));
         json_array_append(j->services, service);
     }
-    return true;
 }
 
-bool inject_route_services(struct inject *j)
+void inject_route_services(struct inject *j)
 {
     const char *label = tree_get(j->options, "--label-pod") ? tree_text(j->options, "--label-pod") : LEADER_LABEL;
     const char *equals = strchr(label, '=');
-    if (!equals || strchr(label, ','))
-        return inject_refuse(j, "--label-pod '%s' must be one label, like role=leader", label);
-
-    json_t *key = json_stringn(label, (size_t)(equals - label));
-    bool is_routed = route(j, tree_text(key, ""), equals + 1);
+    json_t *key = json_stringn(label, strcspn(label, "="));
+    if (equals && !strchr(label, ','))
+        route(j, tree_text(key, ""), equals + 1);
+    else
+        inject_refuse(j, "--label-pod '%s' must be one label, like role=leader", label);
     json_decref(key);
 
     bool has_own_port = json_array_size(tree_get(j->container, "ports")) > (j->was_wrapped ? 1U : 0U);
     bool has_standbys = j->request->replicas > 1 || tree_number(j->workload, "spec.replicas", 1) > 1;
     if (has_own_port && has_standbys && !tree_get(j->options, "--label-pod"))
         inject_warn(j, "if %s has a Service that is not in the input, add it: otherwise it also sends traffic to standbys", j->name);
-    return is_routed;
 }
 
 /* Tools write a Service before its workload. By this annotation, deploy/stay-wrapped-policy.yaml knows whether it will reject the workload,

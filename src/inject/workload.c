@@ -5,7 +5,7 @@
 
 #include "inject/internal.h"
 
-enum { NAMES_MAX = 2048 };
+enum { NAMES_MAX = 1024 };
 
 /* ---- objects ---- */
 
@@ -119,69 +119,42 @@ static void list_name(char names[NAMES_MAX], const char *name)
     snprintf(names + used, NAMES_MAX - used, "%s%s", used ? ", " : "", name);
 }
 
-static bool is_wanted(const struct inject *j, json_t *object, char ret_full_name[NAMES_MAX / 2])
+static bool has_pods(json_t *object)
 {
-    const char *wanted = j->request->workload;
-    snprintf(ret_full_name, NAMES_MAX / 2, "%s/%s", tree_text(object, "kind"), tree_text(object, "metadata.name"));
-    return !wanted || tree_is(object, "metadata.name", wanted) || strcasecmp(ret_full_name, wanted) == 0;
-}
-
-/* Returns false if the user may have meant a workload of another kind. */
-static bool check_kinds(struct inject *j)
-{
-    char full[NAMES_MAX / 2];
-    TREE_EACH (object, j->objects) {
-        bool has_template =
-            tree_get(object, "spec.template") || tree_get(object, "spec.jobTemplate") || tree_get(object, "spec.workloadRef");
-        if ((has_template || tree_is(object, "kind", "Pod")) && is_wanted(j, object, full))
-            inject_refuse(
-                j,
-                "the kind of %s is not supported: make it a Deployment or StatefulSet, or add `leasehold run` by hand (deploy/README.md)",
-                full);
-    }
-    return json_array_size(j->refusals) == 0;
-}
-
-static bool refuse_without_workload(struct inject *j)
-{
-    const char *kind;
-    char kinds[NAMES_MAX / 2] = "";
-    json_t *seen = json_object(), *unused;
-    TREE_EACH (object, j->objects)
-        json_object_set_new(seen, tree_text(object, "kind"), json_true());
-    json_object_foreach (seen, kind, unused) {
-        size_t used = strlen(kinds);
-        snprintf(kinds + used, sizeof kinds - used, "%s'%s'", used ? ", " : "", kind);
-    }
-    json_decref(seen);
-
-    if (!kinds[0])
-        return inject_refuse(j, "the input is empty: pass the manifests of your application, and check the command that prints them");
-    return inject_refuse(j, "the input has no Deployment or StatefulSet, only %s: pass the manifests of your application", kinds);
+    bool has_template = tree_get(object, "spec.template") || tree_get(object, "spec.jobTemplate");
+    return has_template || tree_get(object, "spec.workloadRef") || tree_is(object, "kind", "Pod");
 }
 
 static bool choose_workload(struct inject *j)
 {
     const char *wanted = j->request->workload;
-    char names[NAMES_MAX] = "", full[NAMES_MAX / 2];
+    char names[NAMES_MAX] = "", unsupported[NAMES_MAX] = "", kinds[NAMES_MAX] = "", full[NAMES_MAX / 2];
     size_t count = 0;
     TREE_EACH (object, j->objects) {
-        if (!tree_is(object, "kind", "Deployment") && !tree_is(object, "kind", "StatefulSet"))
-            continue;
-        if (is_wanted(j, object, full)) {
+        snprintf(full, sizeof full, "%s/%s", tree_text(object, "kind"), tree_text(object, "metadata.name"));
+        bool is_supported = tree_is(object, "kind", "Deployment") || tree_is(object, "kind", "StatefulSet");
+        bool is_wanted = !wanted || tree_is(object, "metadata.name", wanted) || strcasecmp(full, wanted) == 0;
+        if (is_supported)
+            list_name(names, full);
+        else if (is_wanted && has_pods(object))
+            list_name(unsupported, full);
+        else if (!strstr(kinds, tree_text(object, "kind")))
+            list_name(kinds, tree_text(object, "kind"));
+        if (is_supported && is_wanted) {
             j->workload = object;
             count++;
         }
-        list_name(names, full);
     }
 
-    if (count == 0 && !check_kinds(j))
-        return false;
-    if (!names[0])
-        return refuse_without_workload(j);
-    j->has_workloads = true;
     if (count == 1)
         return true;
+    if (count == 0 && unsupported[0])
+        return inject_refuse(j, "the kind of %s is not supported: use a Deployment or StatefulSet, or add `leasehold run` by hand",
+                             unsupported);
+    if (json_array_size(j->objects) == 0)
+        return inject_refuse(j, "the input is empty: pass the manifests of your application, and check the command that prints them");
+    if (!names[0])
+        return inject_refuse(j, "the input has no Deployment or StatefulSet, only %s: pass the manifests of your application", kinds);
 
     inject_suggest(j, "--workload", json_string("KIND/NAME"));
     if (!wanted)

@@ -224,10 +224,8 @@ static void print_next_try(const struct inject *j, const struct arguments *a)
         else if (!strchr(a->words[i], '='))
             i++; /* its value */
     }
-    json_object_foreach(j->changes, option, value)
+    json_object_foreach(j->changes, option, value) if (!json_is_null(value))
     {
-        if (json_is_null(value))
-            continue;
         print_word(" ", option);
         print_word("=", tree_text(value, ""));
     }
@@ -240,7 +238,8 @@ static void print_refusals(const struct inject *j, const struct arguments *a)
 {
     TREE_EACH (refusal, j->refusals)
         cli_log("inject", "%s", tree_text(refusal, ""));
-    if (json_array_size(j->refusals) == 0 || !j->has_workloads)
+    bool can_try_again = j->run || json_object_size(j->changes) > 0;
+    if (json_array_size(j->refusals) == 0 || !can_try_again)
         return;
 
     cli_log("inject", "next step: %s",

@@ -100,7 +100,7 @@ static void the_user_names_one(void **state)
     CHECK(.request.workload = "db", .error = "no workload 'db'");
     CHECK(.top = "kind: DaemonSet", .error = "the kind of DaemonSet/app is not supported");
     CHECK(.top = "kind: deployment", .beside = SERVICE(""), .error = "the kind of deployment/app");
-    CHECK(.top = "kind: Secret, spec: {}", .beside = SERVICE(""), .error = "only 'Secret', 'Service':");
+    CHECK(.top = "kind: Secret, spec: {}", .beside = SERVICE(""), .error = "only Secret, Service:");
     CHECK(.top = "metadata: {name: -app}", .error = "metadata.name '-app'");
     free(pass((struct example){ .error = "the input is empty" }, "# nothing\n"));
     CHECK(.pod = two, .error = "--container with one of c, d");

@@ -1,0 +1,220 @@
+"""What `leasehold inject` prints on stderr: all reasons for a refusal in one run, the next try, and few notes."""
+import http.server
+import json
+import os
+import re
+import shlex
+import shutil
+import subprocess
+import threading
+
+import pytest
+from e2e.cli_inject import APP, IMAGE, call, flat, inject, refusal
+from support import BUILD
+
+SERVICE = "---\nkind: Service\nmetadata: {name: s}\nspec: {selector: {app: reports}}\n"
+NO_COMMAND = APP.replace("        command: [reports-worker]\n", "")
+
+
+def indented(stderr):
+    return [line.strip() for line in stderr.splitlines() if line.startswith("  ")]
+
+
+def next_try(*words, **more):
+    """The words after `leasehold inject`."""
+    return shlex.split(indented(refusal(*words, **more))[-1])[2:]
+
+
+def notes(*words, **more):
+    done = call(IMAGE, *words, **more)
+    assert done.returncode == 0, done.stderr
+    return done.stderr
+
+
+# ---- refusals ----
+
+def test_all_reasons_come_in_one_run():
+    text = NO_COMMAND + """\
+        env: [{name: POD_NAME, value: x}, {name: KUBECONFIG, value: x}, {name: LEASEHOLD_SLOTS, value: '2'}]
+        lifecycle: {postStart: {}}
+        startupProbe: {tcpSocket: {port: missing}}
+        livenessProbe: {grpc: {port: 1}}
+        readinessProbe: {grpc: {port: 1}}
+      - {name: second, image: i}
+      volumes: [{name: leasehold-bin}, {name: a, azureDisk: {}}, {name: b, azureDisk: {}}]
+  paused: true
+---
+{kind: HorizontalPodAutoscaler, spec: {scaleTargetRef: {name: reports}}}
+---
+{kind: Service, spec: {selector: {app: reports}, publishNotReadyAddresses: true}}
+---
+{kind: Role, metadata: {name: reports-leasehold}, rules: [{resources: [leases], resourceNames: [reports]}]}
+"""
+    reasons = ["several containers", "no command", "sets POD_NAME", "sets KUBECONFIG", "sets LEASEHOLD_SLOTS", "postStart", "port 'missing'",
+               "livenessProbe", "readinessProbe", "has leasehold-bin", "volume a", "volume b", "paused", "autoscaler",
+               "publishNotReadyAddresses", "Role or RoleBinding", "uses the Lease"]
+    done = call(IMAGE, "--replicas=3", text=text)
+    assert (done.returncode, done.stdout) == (1, "")
+    assert [reason for reason in reasons if reason not in done.stderr] == []
+    assert len(done.stderr.splitlines()) == len(reasons) + len(["next step", "the look-up", "the next try"])
+
+
+def test_the_next_try_passes():
+    text = APP + """\
+        livenessProbe: {grpc: {port: 7070}, periodSeconds: 3}
+      - {name: second, image: i}
+      volumes: [{name: a, azureDisk: {}}]
+---
+{kind: Role, rules: [{resources: [leases], resourceNames: [reports]}]}
+"""
+    command = ["--", "sh", "-c", "echo '$(A)' $$", ""]
+    words = next_try("--replicas", "3", "--container=typo", "--warm", *command, text=text)
+    probe = '--liveness-probe={"periodSeconds":3,"tcpSocket":{"host":"$(LEASEHOLD_POD_IP)","port":7070}}'
+    assert words == [IMAGE, "--warm", "--container=reports", probe, "--lock-name=reports-leasehold", *command]
+    assert call(*words, text=text).returncode == 0
+
+
+def test_the_next_try_has_the_container_that_kubectl_would_choose():
+    annotation = "      annotations: {kubectl.kubernetes.io/default-container: second}\n      labels:"
+    text = APP.replace("      labels:", annotation) + "      - {name: second, image: i, command: [c]}\n"
+    assert next_try(text=text) == [IMAGE, "--container=second"]
+
+
+def test_the_user_chooses_the_workload():
+    assert next_try(text=APP + "---\n" + APP.replace("reports", "other")) == [IMAGE, "--workload=KIND/NAME"]
+
+
+def test_the_input_controls_neither_the_shell_nor_the_terminal():
+    text = APP.replace("- name: reports", '- name: "a\'; $(b) \\e"') + "      - {name: second, image: i}\n"
+    assert next_try(text=text) == [IMAGE, "--container=a'; $(b) ?"]
+
+
+@pytest.mark.parametrize(("kind", "spec"), [("DaemonSet", "template"), ("CronJob", "jobTemplate"), ("Rollout", "workloadRef"), ("Pod", "os")])
+def test_an_unsupported_kind_is_named(kind, spec):
+    other = f"---\nkind: {kind}\nmetadata: {{name: web}}\nspec: {{{spec}: {{}}}}\n"
+    for stderr in refusal(text=other + SERVICE), refusal("--workload=web", text=APP + other):
+        assert f"{kind}/web is not supported" in stderr
+        assert len(stderr.splitlines()) == 1
+    inject(text=APP + other)
+
+
+@pytest.mark.parametrize("count", [100, 101])
+def test_the_reasons_have_a_limit(count):
+    scalers = "".join(f"---\n{{kind: ScaledObject, metadata: {{name: s{i}}}, spec: {{scaleTargetRef: {{name: reports}}}}}}\n" for i in range(count))
+    assert refusal(text=APP + scalers).count("autoscaler") == 100
+
+
+# ---- the look-up ----
+
+def look_up(text, config, folder):
+    """Runs the printed look-up with Docker's client, against an engine that has only this image. Returns its output, and the next try."""
+    class Engine(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            self.send_response(200)
+            self.end_headers()
+            self.wfile.write(json.dumps({"Config": config}).encode())
+
+    first, second = indented(refusal(text=text))
+    with http.server.HTTPServer(("127.0.0.1", 0), Engine) as engine:
+        threading.Thread(target=engine.serve_forever, args=(0.01,), daemon=True).start()
+        environment = {"PATH": os.environ["PATH"], "DOCKER_HOST": f"tcp://127.0.0.1:{engine.server_port}", "DOCKER_CONFIG": str(folder),
+                       "DOCKER_API_VERSION": "1.44"}
+        words = subprocess.run(["sh", "-c", first], env=environment, capture_output=True, text=True, check=True).stdout
+        engine.shutdown()
+    return words.strip(), second
+
+
+@pytest.mark.skipif(not shutil.which("docker"), reason="needs Docker's client")
+def test_the_result_of_the_look_up_is_safe_to_paste(tmp_path):
+    config = {"Entrypoint": ["sh", "-c"], "Cmd": ["echo $$ $(date) \"$A\" 'b' `c` \\ * ;\nd", ""], "StopSignal": "SIGQUIT"}
+    words, line = look_up(NO_COMMAND, config, tmp_path)
+    pasted = subprocess.run(["sh", "-c", line.replace("WORDS", words)], input=NO_COMMAND, env={"PATH": f"{BUILD}:{os.defpath}"},
+                            capture_output=True, text=True, check=True)
+    doubled = [word.replace("$", "$$") for word in config["Entrypoint"] + config["Cmd"]]
+    assert pasted.stdout == inject("--stop-signal=SIGQUIT", "--", *doubled, text=NO_COMMAND)
+
+    assert look_up(NO_COMMAND, {"Cmd": ["a"]}, tmp_path)[0] == "-- 'a'"
+    own = NO_COMMAND + "        args: [a]\n        lifecycle: {stopSignal: SIGINT}\n"
+    assert look_up(own, config, tmp_path)[0] == "-- 'sh' '-c'"
+
+
+def test_cmd_keeps_the_rules_of_kubernetes():
+    assert "-- work $(A) $$(B) $C env" in flat(inject("--", "work", "$(A)", "$$(B)", "$C"))
+
+
+# ---- notes ----
+
+PORTS = "        ports: [{containerPort: 80}]\n"
+CHART = APP.replace("  name: reports\n", "  name: reports\n  labels: {app.kubernetes.io/managed-by: Helm}\n", 1)
+PROBE = "        livenessProbe: {tcpSocket: {port: 80}}\n"
+SCRATCH = "      volumes: [{name: tmp, emptyDir: {}}]\n      initContainers: [{name: init, image: i}]\n      automountServiceAccountToken: false\n"
+
+
+@pytest.mark.parametrize("text", [APP, APP + PORTS, CHART + PORTS + PROBE + SCRATCH + SERVICE], ids=["plain", "ports", "chart"])
+@pytest.mark.parametrize("options", [[], ["--replicas=3"]])
+def test_a_plain_deployment_gets_at_most_two_lines(text, options):
+    lines = notes(*options, text=text).splitlines()
+    assert len(lines) <= 2
+    assert lines[-1].startswith("leasehold inject: next step: ")
+    assert ("post-renderer" in lines[-1]) == ("Helm" in text)
+
+
+def test_a_missing_service_hurts_only_with_standbys():
+    assert "Service" not in notes(text=APP + PORTS)
+    for text in APP + PORTS, inject(text=APP + PORTS):
+        assert "warning: if reports has a Service" in notes("--replicas=3", text=text)
+    assert "Service" not in notes("--replicas=3", text=inject())
+
+
+@pytest.mark.parametrize(("more", "warning"), [
+    ("      readinessGates: [{conditionType: example.com/lb}]\n", "a standby may never pass the readiness gate example.com/lb"),
+    ("      - {name: b, image: i, readinessProbe: {}}\n", "container b also runs in standbys"),
+    (("      initContainers: [{name: b, volumeMounts: [{name: v}]}]\n"
+      "      volumes: [{name: v, persistentVolumeClaim: {claimName: c}}]\n"), "init container b also runs in standbys"),
+])
+def test_warnings_come_before_the_next_step(more, warning):
+    assert f"leasehold inject: warning: {warning}" in notes("--container=reports", text=APP + more).partition("next step")[0]
+
+
+def policies(*specs):
+    return APP + "".join(f"---\n{{kind: NetworkPolicy, metadata: {{name: p}}, spec: {{{spec}}}}}\n" for spec in specs)
+
+
+@pytest.mark.parametrize(("specs", "blocks"), [
+    (["policyTypes: [Egress]"], True),
+    (["policyTypes: [Egress], egress: [{}]"], False),
+    (["policyTypes: [Egress]", "egress: [{}]"], False),
+    (["policyTypes: [Egress]", "egress: [{}], podSelector: {matchLabels: {app: other}}"], True),
+    (["policyTypes: [Egress]", "egress: [{}], policyTypes: [Ingress]"], True),
+    (["policyTypes: [Ingress], egress: [{ports: [{port: 53}]}]"], False),
+    (["egress: [{ports: [{port: 53}, {port: 443, protocol: UDP}]}]"], True),
+    (["egress: [{ports: [{port: 53}]}, {ports: [{port: 6443}]}]"], False),
+    (["egress: [{ports: [{port: 400, endPort: 500}], to: [{ipBlock: {cidr: 0.0.0.0/0}}]}]"], False),
+    (["egress: [{to: [{ipBlock: {cidr: 0.0.0.0/0, except: [10.0.0.0/8]}}]}]"], True),
+    (["egress: [{to: [{podSelector: {}}]}]"], True),
+])
+def test_only_a_network_policy_that_blocks_gets_a_warning(specs, blocks):
+    assert ("NetworkPolicy" in notes(text=policies(*specs))) == blocks
+
+
+@pytest.mark.parametrize(("specs", "blocks"), [
+    ([], False), (["ingress: [{ports: [{port: 14040}]}]"], True), (["ingress: [{ports: [{port: 14040, protocol: UDP}]}]"], False),
+])
+def test_only_a_network_policy_that_blocks_outlive_gets_a_warning(specs, blocks):
+    assert ("allow UDP" in notes("--outlive=1h", text=policies(*specs))) == blocks
+
+
+# ---- the help ----
+
+def options_of(command):
+    text = subprocess.run([BUILD / "leasehold", command, "--help=all"], capture_output=True, text=True, check=True).stdout
+    return dict(re.findall(r"^ {2,6}(?:-\w, )?(--[a-z-]+)( [A-Za-z])?", text, re.MULTILINE))
+
+
+def test_the_help_lists_the_options_that_inject_accepts():
+    listed = options_of("inject")
+    samples = {"--once-every": "1h", "--skipped-status": "1"}
+    for option, takes_value in options_of("run").items():
+        stderr = call(IMAGE, f"{option}={samples.get(option, 'x')}" if takes_value else option).stderr
+        is_rejected = "cannot be used with inject" in stderr or "needs --once-every" in stderr
+        assert (option in listed) != is_rejected, stderr
