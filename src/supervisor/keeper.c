@@ -233,6 +233,8 @@ static void on_asked(struct keeper *k)
 {
     bool again = k->asked;
 
+    if (again && k->options->in_application) /* the kubelet's signal follows that of a preStop hook */
+        return;
     k->asked = true;
     keeper_step(k, again ? KEEPER_ASKED_AGAIN : KEEPER_ASKED);
 }

@@ -141,8 +141,11 @@ static void stop_with_cmd(struct reaper *r, int signal)
     const struct terminal *terminal = &r->shared.terminal;
     pid_t group = atomic_load(&r->shared.board->work_group);
 
-    if (!terminal->ours)
+    if (!terminal->ours) {
+        if (signal == SIGTSTP && r->shared.options->in_application) /* as PID 1 without a handler, CMD would have ignored it */
+            control_send(r->shared.control_fd[0], CONTROL_CONTINUE, 0, NULL);
         return;
+    }
     if ((signal == SIGTTIN || signal == SIGTTOU) && terminal_is_home(terminal)) {
         /* CMD ran in the background, and the user has typed `fg`. The shell then gives the terminal to the reaper's group without any
          * signal. Pass it on. */
@@ -208,11 +211,17 @@ static void go_on_with_cmd(struct reaper *r)
 
 /* ---- one life of keeper and elector ---- */
 
+/* The kubelet stops an application with the STOPSIGNAL of its image, so that signal means TERM. */
+static int meaning_of(const struct reaper *r, int signal)
+{
+    return r->shared.options->in_application && signal == r->shared.options->stop_signal ? SIGTERM : signal;
+}
+
 static void on_signal(struct reaper *r, int signal)
 {
     int64_t now = clock_boot_ns();
 
-    switch (signal) {
+    switch (meaning_of(r, signal)) {
     case SIGCHLD:
         reap(r);
         break;
@@ -230,6 +239,8 @@ static void on_signal(struct reaper *r, int signal)
     case SIGTSTP:
         if (terminal_has_shell())
             raise(SIGSTOP);
+        else if (r->shared.options->in_application)
+            control_send(r->shared.control_fd[0], CONTROL_FORWARD, signal, NULL);
         break;
     case SIGTTIN:
     case SIGTTOU:
@@ -402,7 +413,7 @@ static bool rest(struct reaper *r, int64_t pause_ns)
         if (poll(&fd, 1, (int)(left / 1000000) + 1) <= 0)
             continue;
         while (read(r->signal_fd, &info, sizeof info) == (ssize_t)sizeof info) {
-            int signal = (int)info.ssi_signo;
+            int signal = meaning_of(r, (int)info.ssi_signo);
             if (signal == SIGTERM || signal == SIGINT || signal == SIGQUIT || (signal == SIGHUP && r->shared.terminal.ours))
                 r->asked = true;
             else if (signal == SIGCHLD)

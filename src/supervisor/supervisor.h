@@ -49,6 +49,7 @@ struct supervisor_options {
     const struct user *as;      /* --run-as: the user of CMD; NULL: that of the reaper; borrowed for the whole run */
     int stop_signal;            /* --stop-signal */
     bool group;                 /* --signal-group: send stop_signal and forwarded signals to CMD's whole process group */
+    bool in_application;        /* --in-application: signals to the reaper are meant for CMD as PID 1 of its container */
     bool once;                  /* --once: end with SUPERVISOR_EXIT_LOST after the first loss of leadership */
     bool allow_new_privs;       /* --allow-new-privs: CMD may gain privileges by exec; we may then lack the right to kill it */
     bool use_cgroup;            /* put CMD into its own cgroup v2 leaf if possible, so that the whole tree can be killed at once */

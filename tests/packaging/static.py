@@ -7,11 +7,13 @@ looks up names, and speaks TLS.
 Everything happens in namespaces of its own, so that port 53 and /etc/resolv.conf can be the test's. Without the right to make them it
 fails and says so."""
 import fcntl
+import json
 import os
 import pathlib
 import shutil
 import signal
 import socket
+import ssl
 import struct
 import subprocess
 import sys
@@ -173,6 +175,22 @@ class Static(unittest.TestCase):
         port = self.front(self.start_dev())
         shutil.copy(self.certificates / "ca.pem", self.root / "ca.pem")
         self.assert_leads(self.run_here(*self.LEAD, LEASEHOLD_SERVER=f"https://localhost:{port}", SSL_CERT_FILE="/ca.pem"))
+
+    def test_a_probe_passes_if_https_ends_without_close_notify(self):
+        """An older libcurl accepts this by itself, so only this binary can show the fault."""
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(self.certificates / "server.pem", self.certificates / "server.key")
+
+        def answer():
+            with context.wrap_socket(server.accept()[0], server_side=True) as connection:
+                connection.recv(4096)
+                connection.sendall(b"HTTP/1.0 200 OK\r\n\r\nok")
+
+        with socket.create_server(("127.0.0.1", 0)) as server:
+            threading.Thread(target=answer, daemon=True).start()
+            probe = {"httpGet": {"scheme": "HTTPS", "port": server.getsockname()[1]}, "timeoutSeconds": PATIENCE}
+            result = self.run_here("__probe", "liveness", _LEASEHOLD_PROBE=json.dumps(probe))
+        self.assertEqual(result.returncode, 0, result.stderr)
 
     def test_the_machines_authorities(self):
         port = self.front(self.start_dev())

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cli/common/log.h"
+#include "cli/common/openssl.h"
 #include "kube/exec.h"
 #include "library/connection.h"
 #include "wire/status.h"
@@ -19,10 +20,6 @@ struct exchange {
     bool answered;
     struct api_answer *answer;
 };
-
-/* Leasehold uses OpenSSL only through libcurl. The address is NULL if that has another TLS library. */
-int OPENSSL_init_crypto(uint64_t options, const void *settings) __attribute__((weak));
-enum { OPENSSL_INIT_NO_LOAD_CONFIG = 0x80 };
 
 void api_ignore_application_openssl(const leasehold_options *o)
 {

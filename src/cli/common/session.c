@@ -50,10 +50,13 @@ static void ending_signals(sigset_t *ret)
         sigaddset(ret, SIGHUP);
 }
 
-int patience_signal_fd(void)
+int patience_signal_fd(bool has_foreign_image)
 {
+    static const int of_images[] = { SIGWINCH, SIGUSR1, SIGUSR2 };
     sigset_t set;
     ending_signals(&set);
+    for (size_t i = 0; has_foreign_image && i < sizeof of_images / sizeof *of_images; i++)
+        sigaddset(&set, of_images[i]);
     return sigprocmask(SIG_BLOCK, &set, NULL) < 0 ? -1 : signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 }
 
@@ -114,7 +117,7 @@ int session_open(struct session *s, const struct arguments *a, struct patience *
     int result = patience_await_plugin(leasehold_service_fd(s->service), dispatch, s, p);
     if (result < 0)
         cli_log(s->command, "the kubeconfig's credential plugin has not answered within --timeout");
-    if (result == 0 && (s->signal_fd = patience_signal_fd()) < 0) {
+    if (result == 0 && (s->signal_fd = patience_signal_fd(false)) < 0) {
         char why[MESSAGE_MAX];
         cli_log(s->command, "cannot wait for signals: %s", system_call_explain("signalfd4", errno, why));
         result = -1;

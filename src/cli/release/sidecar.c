@@ -48,7 +48,7 @@ int release_keep_running(struct release *r, const char *path)
     }
     cli_log_set_style(r->a->json ? CLI_LOG_JSON : CLI_LOG_DATED);
     char why[MESSAGE_MAX];
-    r->signal_fd = patience_signal_fd();
+    r->signal_fd = patience_signal_fd(options_number(r->a->options, SETTING_IN_APPLICATION) == 1);
     if (r->signal_fd < 0 || pipe2(ends, O_CLOEXEC) < 0) {
         cli_log(r->command, "cannot start: %s", system_call_explain(r->signal_fd < 0 ? "signalfd4" : "pipe2", errno, why));
         return EXIT_FAILED;

@@ -11,6 +11,7 @@
 
 #include "cli/common/check.h"
 #include "cli/common/now.h"
+#include "cli/common/openssl.h"
 #include "cli/run/vitals.h"
 #include "kube/config.h"
 
@@ -19,11 +20,23 @@ enum { BODY_MAX = 10 << 10, REQUESTS_MAX = 10 };                        /* those
 
 /* ---- httpGet and tcpSocket ---- */
 
-static bool needs_escape(const unsigned char *c)
+static bool needs_escape(const unsigned char *c, bool is_in_query)
 {
     if (*c == '%')
         return !isxdigit(c[1]) || !isxdigit(c[2]);
-    return *c <= ' ' || *c > '~';
+    bool is_visible = *c > ' ' && *c <= '~';
+    return !is_visible || (!is_in_query && strchr("\"<>\\^`{|}", *c));
+}
+
+/* The kubelet parses the path as a URL, and replaces its scheme and host. So it asks for "/" if the path is "//health". */
+static const char *skip_host(const char *path)
+{
+    size_t size = strcspn(path, ":/?#");
+    if (size > 0 && strncmp(path + size, ":/", 2) == 0)
+        path += size + 1;
+    else if (strncmp(path, "///", 3) == 0)
+        return path;
+    return strncmp(path, "//", 2) == 0 ? path + 2 + strcspn(path + 2, "/?#") : path;
 }
 
 /* Returns NULL without memory. */
@@ -35,9 +48,10 @@ static char *new_url(const struct vital_spec *s)
     if (!out)
         return NULL;
 
+    const char *path = skip_host(s->path), *query = path + strcspn(path, "?");
     fprintf(out, "%s://%s/", s->scheme, kube_authority(s->host, (uint16_t)s->port, authority));
-    for (const unsigned char *c = (const unsigned char *)s->path + (s->path[0] == '/'); *c; c++)
-        fprintf(out, needs_escape(c) ? "%%%02X" : "%c", *c);
+    for (const char *c = path + (path[0] == '/'); *c; c++)
+        fprintf(out, needs_escape((const unsigned char *)c, c > query) ? "%%%02X" : "%c", (unsigned char)*c);
     fclose(out);
     return url;
 }
@@ -130,6 +144,14 @@ static bool get(CURL *easy, const char *url, int64_t end_ns)
     return false;
 }
 
+/* Accepts what the kubelet accepts: an end without close_notify, and a server without secure renegotiation. */
+static CURLcode relax_tls(CURL *easy, void *context, void *user)
+{
+    (void)easy, (void)user;
+    SSL_CTX_set_options(context, SSL_OP_IGNORE_UNEXPECTED_EOF | SSL_OP_LEGACY_SERVER_CONNECT);
+    return CURLE_OK;
+}
+
 static bool ask(CURL *easy, const struct vital_spec *s, const char *url, const struct curl_slist *headers)
 {
     curl_easy_setopt(easy, CURLOPT_URL, url);
@@ -141,6 +163,7 @@ static bool ask(CURL *easy, const struct vital_spec *s, const char *url, const s
     curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 0L);
     curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 0L);
     curl_easy_setopt(easy, CURLOPT_CAINFO, NULL);
+    curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, SSL_CTX_set_options ? relax_tls : NULL);
     curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body);
     curl_easy_setopt(easy, CURLOPT_CONNECT_ONLY, (long)(s->action == VITAL_TCP));
 
@@ -151,6 +174,8 @@ static bool ask(CURL *easy, const struct vital_spec *s, const char *url, const s
 static enum vital_result use_network(const struct vital_spec *s)
 {
     enum vital_result result = VITAL_UNKNOWN;
+    if (OPENSSL_init_crypto) /* the configuration is the worker's, and may need a provider that our binary lacks */
+        OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, NULL);
     CURL *easy = curl_easy_init();
     char *url = new_url(s);
     struct curl_slist *headers = curl_slist_append(NULL, "Connection: close");
