@@ -71,6 +71,7 @@ void inject_take_probes(struct inject *j);                                     /
 void inject_plan_readiness(struct inject *j);                                  /* readiness.c */
 void inject_set_readiness(struct inject *j, const struct inject_needs *needs); /* readiness.c */
 void inject_grant_rights(struct inject *j, const struct inject_needs *needs);  /* rights.c */
+void inject_hide_probes(struct inject *j);                                     /* probes.c: exec probes become variables */
 void inject_wrap_pod(struct inject *j, const struct inject_needs *needs);      /* pod.c */
 
 #endif

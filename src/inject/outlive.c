@@ -165,7 +165,7 @@ void inject_advise_outlive(struct inject *j, const struct inject_needs *needs)
     json_int_t replicas = tree_number(j->workload, "spec.replicas", 1);
     bool is_only_pod_replaced = tree_is(j->workload, "kind", "StatefulSet") && replicas == 1;
 
-    if (replicas < LEADER_AND_HEIRS)
+    if (replicas > 0 && replicas < LEADER_AND_HEIRS)
         inject_warn(j, "the worker outlives an outage only with standbys: %s should get --replicas %d", j->name, LEADER_AND_HEIRS);
     if (is_only_pod_replaced || tree_is(j->workload, "spec.strategy.type", "Recreate"))
         inject_warn(j, "this rollout ends the old Pod first, and no worker runs until the objects below exist; a new Lease costs "

@@ -1,12 +1,20 @@
-/* Turns the probes of the container into options of `run`. */
+/* Turns the probes of the container into options and variables of `run`. */
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "inject/internal.h"
 
 #define POD_ADDRESS "$(" ADDRESS_VARIABLE ")"
+#define NOT_PLAIN "\"'\\.*+?(){|$" /* ends a word of JSON or of a shell, or is special in a regular expression */
 
 enum { PROBE_BYTES_MAX = 32768 }; /* Linux allows 128 KiB for one argument */
+
+static const struct {
+    const char *field, *option, *variable;
+} kinds[] = { { "startupProbe", "--startup-probe", "LEASEHOLD_STARTUP_PROBE" },
+              { "livenessProbe", "--liveness-probe", "LEASEHOLD_LIVENESS_PROBE" },
+              { "readinessProbe", "--readiness-probe", "LEASEHOLD_READINESS_PROBE" } };
 
 struct buffer {
     char text[PROBE_BYTES_MAX];
@@ -120,12 +128,6 @@ static void take_probe(struct inject *j, const char *field, const char *option, 
 
 void inject_take_probes(struct inject *j)
 {
-    static const struct {
-        const char *field, *option;
-    } kinds[] = { { "startupProbe", "--startup-probe" },
-                  { "livenessProbe", "--liveness-probe" },
-                  { "readinessProbe", "--readiness-probe" } };
-
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
         json_t *present = tree_get(j->container, kinds[i].field);
         if (!present || (j->was_wrapped && tree_is(present, "httpGet.port", PORT_NAME)))
@@ -136,4 +138,46 @@ void inject_take_probes(struct inject *j)
         json_decref(probe);
         json_object_del(j->container, kinds[i].field);
     }
+}
+
+/* True if the JSON of a probe has a `pgrep -f` or `ps | grep` whose pattern, as far as it is plain, occurs in the command line. */
+static bool finds_command_line(const char *probe, json_t *container)
+{
+    const char *at = strstr(probe, "grep"), *ps = strstr(probe, "ps ");
+    bool reads_command_lines = at && ps && ps < at;
+    for (bool is_option = at; is_option; is_option = *at == '-') {
+        size_t size = strcspn(at, " \"");
+        reads_command_lines = reads_command_lines || memchr(at, 'f', size);
+        at += size + strspn(at + size, " \",'\\");
+    }
+    if (!reads_command_lines)
+        return false;
+
+    char pattern[PROBE_BYTES_MAX], line[PROBE_BYTES_MAX] = "";
+    snprintf(pattern, sizeof pattern, "*%.*s*", (int)strcspn(at, at[-1] == ' ' ? NOT_PLAIN " ;&>" : NOT_PLAIN), at);
+    for (int is_args = 0; is_args < 2; is_args++)
+        TREE_EACH (word, tree_get(container, is_args ? "args" : "command"))
+            snprintf(line + strlen(line), sizeof line - strlen(line), "%s ", tree_text(word, ""));
+    return fnmatch(pattern, line, 0) == 0;
+}
+
+void inject_hide_probes(struct inject *j)
+{
+    json_t *command = tree_get(j->container, "command");
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+        const char *probe = tree_text(j->options, kinds[i].option);
+        if (strstr(probe, "\"exec\"")) {
+            size_t at = 0;
+            while (strncmp(tree_text(json_array_get(command, at), ""), kinds[i].option, strlen(kinds[i].option)) != 0)
+                at++;
+            json_array_remove(command, at);
+            json_object_del(tree_put(j->container, "env", json_pack("{ss ss}", "name", kinds[i].variable, "value", probe)), "valueFrom");
+        } else if (probe[0]) {
+            tree_remove(tree_get(j->container, "env"), kinds[i].variable);
+        }
+    }
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
+        if (finds_command_line(tree_text(tree_find(tree_get(j->container, "env"), "name", kinds[i].variable), "value"), j->container))
+            inject_warn(j, "the %s may never fail, since its pgrep or grep also finds Leasehold's command line: begin the pattern with ^",
+                        kinds[i].field);
 }

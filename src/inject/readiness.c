@@ -14,6 +14,8 @@ enum {
 static bool waits_for_min_ready(const struct inject *j)
 {
     json_int_t replicas = j->request->replicas ? j->request->replicas : tree_number(j->workload, "spec.replicas", 1);
+    if (replicas == 0) /* says nothing of how many it will have */
+        return tree_is(j->container, PATH, BY_WORKER);
     if (tree_is(j->workload, "kind", "StatefulSet"))
         return replicas > 1 && !tree_is(j->workload, "spec.podManagementPolicy", "Parallel");
     bool was_rolling = j->was_wrapped && !tree_is(j->workload, "spec.strategy.type", "Recreate");

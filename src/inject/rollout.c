@@ -165,7 +165,8 @@ static void add_standbys(struct inject *j)
                       "wait for `kubectl rollout status`",
                       j->name);
     }
-    tree_set(j->workload, "spec.replicas", json_integer(j->request->replicas));
+    if (replicas_of(j) > 0) /* otherwise it is switched off, and a post-renderer has --replicas in every upgrade */
+        tree_set(j->workload, "spec.replicas", json_integer(j->request->replicas));
     if (tree_is(j->workload, "kind", "Deployment"))
         roll_without_gap(j);
     else if (j->request->replicas == 1)

@@ -65,6 +65,7 @@ static bool is_switch(const struct setting *setting)
 enum { HELP_COLUMN = 30, HELP_WIDTH = 80 };
 
 static const struct flag output_flag = { "output", 'o', "FORMAT", "format of the output: text or json [text]" };
+static const struct flag pod_output_flag = { "output", 'o', "FORMAT", "format of Leasehold's log in the Pods: text or json [text]" };
 static const struct flag table_output_flag = { "output", 'o', "FORMAT", "format of the output: text, wide, name, json or yaml [text]" };
 static const struct flag config_flag = { "config", 0, "FILE", "read settings from this file: lines `name = value`, or YAML" };
 static const struct flag verbose_flag = { "verbose", 'v', NULL, "log more to stderr; twice: even more" };
@@ -158,7 +159,8 @@ static void print_first(const struct command *command)
             if (strcmp(f->name, name) == 0)
                 flags_print_flag(f);
     }
-    flags_print_flag(command->traits & COMMAND_PRINTS_TABLES ? &table_output_flag : &output_flag);
+    const struct flag *plain = command->traits & COMMAND_IS_FOR_POD ? &pod_output_flag : &output_flag;
+    flags_print_flag(command->traits & COMMAND_PRINTS_TABLES ? &table_output_flag : plain);
     flags_print_flag(&verbose_flag);
     flags_print_flag(&help_flag);
 }
@@ -251,7 +253,8 @@ void flags_visit(const struct command *command, flags_visitor *visit, void *cont
         struct flag flag = { s->name, i == SETTING_NAMESPACE ? 'n' : 0, is_switch(s) ? NULL : s->placeholder, s->help };
         visit(context, &flag, s->choices);
     }
-    visit(context, &output_flag, command->traits & COMMAND_PRINTS_TABLES ? "text|json|wide|name|yaml" : "text|json");
+    visit(context, command->traits & COMMAND_IS_FOR_POD ? &pod_output_flag : &output_flag,
+          command->traits & COMMAND_PRINTS_TABLES ? "text|json|wide|name|yaml" : "text|json");
     if (is_offered(command, config_flag.name))
         visit(context, &config_flag, NULL);
     visit(context, &verbose_flag, NULL);

@@ -9,6 +9,7 @@
 #define CANDIDATES "run, candidate, sidecar"
 #define MEMBER_OPTIONS "--selector, --member-pods, --watch-refresh-interval"
 #define RETRY_OPTIONS "--retry-period, --jitter, --retry-on-error-interval"
+#define WRAPS_ONE "--%s is given more than once, but inject wraps one container: for another workload, pipe the output into inject again"
 
 const struct rule flags_rules[] = {
     { "run", "--slots", RULE_EXCLUDES, "--one-of", NULL },
@@ -252,8 +253,11 @@ bool flags_rules_apply(const struct arguments *a, flags_rules_report *report, vo
     for (size_t i = 0; i < OPTIONS_MAX; i++) {
         if (!a->repeated[i])
             continue;
-        snprintf(message, sizeof message, FLAGS_REPEATED, a->repeated[i]);
-        report(context, false, message);
+        bool names_target = strcmp(a->repeated[i], "workload") == 0 || strcmp(a->repeated[i], "container") == 0;
+        snprintf(message, sizeof message, names_target ? WRAPS_ONE : FLAGS_REPEATED, a->repeated[i]);
+        report(context, names_target, message);
+        if (names_target)
+            return false;
     }
     return true;
 }
