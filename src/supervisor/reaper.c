@@ -141,11 +141,10 @@ static void stop_with_cmd(struct reaper *r, int signal)
     const struct terminal *terminal = &r->shared.terminal;
     pid_t group = atomic_load(&r->shared.board->work_group);
 
-    if (!terminal->ours) {
-        if (signal == SIGTSTP && r->shared.options->in_application) /* as PID 1 without a handler, CMD would have ignored it */
-            control_send(r->shared.control_fd[0], CONTROL_CONTINUE, 0, NULL);
+    if (!terminal->ours && signal == SIGTSTP && r->shared.options->in_application) /* as PID 1, CMD would have ignored it */
+        control_send(r->shared.control_fd[0], CONTROL_CONTINUE, 0, NULL);
+    if (!terminal->ours)
         return;
-    }
     if ((signal == SIGTTIN || signal == SIGTTOU) && terminal_is_home(terminal)) {
         /* CMD ran in the background, and the user has typed `fg`. The shell then gives the terminal to the reaper's group without any
          * signal. Pass it on. */

@@ -33,8 +33,7 @@ int64_t patience_left_ns(const struct patience *p);
  * Returns 0 if the plugin has answered; the time of *p has then begun. Returns -1 if the time is over. Returns a signal if one arrived: the
  * caller must then close the connection, which ends the plugin, and call patience_end_by(). */
 int patience_await_plugin(int fd, bool (*dispatch)(void *connection), void *connection, struct patience *p);
-/* Blocks the signals that end a command, and returns a signalfd for them, or -1 with errno. In a foreign image, these
- * include what that image may have as its STOPSIGNAL. */
+/* Blocks the signals that end a command, in a foreign image also the usual STOPSIGNALs. Returns a signalfd for them, or -1 with errno. */
 int patience_signal_fd(bool has_foreign_image);
 /* Ends this process with a signal that was blocked until now. */
 void patience_end_by(int signal) __attribute__((noreturn));
