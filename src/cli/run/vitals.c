@@ -1,7 +1,8 @@
 #include "cli/run/vitals.h"
 
 #define EXTRA_PAUSE_MIN_NS (100 * NS_PER_MS)
-enum { EXTRA_PAUSE_SHARE = 8 }; /* a start is noticed at most an eighth of its duration late */
+#define APART_NS (250 * NS_PER_MS) /* two `pgrep -f` that run at the same time find each other */
+enum { EXTRA_PAUSE_SHARE = 8 };    /* a start is noticed at most an eighth of its duration late */
 
 /* The first attempt of the kubelet comes within one period after the delay. Failures count from the end of that period, so no worker has
  * less time than in Kubernetes. */
@@ -72,7 +73,9 @@ int64_t vitals_due_ns(const struct vitals *v, enum vital_kind kind)
     bool has_started = v->each[VITAL_STARTUP].passes;
     bool has_turn = kind == VITAL_STARTUP ? !has_started : has_started;
     bool applies = v->state == VITALS_RUNNING && v->specs[kind].action != VITAL_NONE && has_turn;
-    return applies && !v->each[kind].is_awaited ? v->origin_ns + v->each[kind].next_ns : INT64_MAX;
+    const struct vital *other = &v->each[kind == VITAL_LIVENESS ? VITAL_READINESS : VITAL_LIVENESS];
+    int64_t free_ns = v->specs[kind].action == VITAL_EXEC && other->is_awaited ? other->began_ns + APART_NS : 0;
+    return applies && !v->each[kind].is_awaited ? v->origin_ns + time_max(v->each[kind].next_ns, free_ns) : INT64_MAX;
 }
 
 void vitals_begin_attempt(struct vitals *v, enum vital_kind kind, int64_t now_ns)

@@ -134,6 +134,21 @@ static void a_trial_needs_a_result_of_the_liveness_probe(void **unused)
     assert_false(vitals_pass(&v));
 }
 
+static void a_command_waits_a_moment_for_the_other_probe(void **unused)
+{
+    const struct vital_spec specs[VITALS] = { [VITAL_LIVENESS].action = VITAL_EXEC, [VITAL_READINESS].action = VITAL_EXEC };
+    (void)unused;
+    for (enum vital_kind first = VITAL_LIVENESS; first <= VITAL_READINESS; first++) {
+        enum vital_kind second = first == VITAL_LIVENESS ? VITAL_READINESS : VITAL_LIVENESS;
+        struct vitals v = { .specs = specs };
+        vitals_start(&v, 0);
+        vitals_begin_attempt(&v, first, 0);
+        assert_int_equal(vitals_due_ns(&v, second), 250 * NS_PER_MS);
+        vitals_end_attempt(&v, first, NS_PER_MS, VITAL_SUCCESS);
+        assert_int_equal(vitals_due_ns(&v, second), 0);
+    }
+}
+
 static void the_others_wait_for_the_startup_probe(void **unused)
 {
     (void)unused;
@@ -273,6 +288,7 @@ int main(void)
         cmocka_unit_test(liveness_fails_the_worker_for_ever),
         cmocka_unit_test(each_worker_has_its_delay_and_a_standby_is_not_probed),
         cmocka_unit_test(a_trial_needs_a_result_of_the_liveness_probe),
+        cmocka_unit_test(a_command_waits_a_moment_for_the_other_probe),
         cmocka_unit_test(the_others_wait_for_the_startup_probe),
         cmocka_unit_test(extra_attempts_do_not_shorten_the_time_to_start),
         cmocka_unit_test(readiness_is_noticed_long_before_the_next_period),
