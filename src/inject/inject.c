@@ -12,6 +12,7 @@ bool inject_plan(const struct inject_request *request, const char *text, size_t 
                             .changes = json_object(),
                             .objects = json_array(),
                             .services = json_array(),
+                            .patch = json_object(),
                             .options = json_object(),
                             .command = json_array() };
     ret->documents = stream_read(text, size, error);
@@ -34,6 +35,7 @@ char *inject_render(struct inject *j, const struct inject_needs *needs)
     inject_wrap_pod(j, needs);
     inject_allow_kill(j);
     inject_set_rollout(j);
+    inject_set_resources(j);
     inject_check_network(j);
     inject_advise_outlive(j, needs);
     inject_set_readiness(j, needs);
@@ -50,7 +52,7 @@ char *inject_render(struct inject *j, const struct inject_needs *needs)
 void inject_free(struct inject *j)
 {
     json_t *const owned[] = { j->run,       j->refusals, j->warnings, j->steps,   j->commands, j->changes, j->lookup,
-                              j->documents, j->objects,  j->services, j->options, j->command,  j->group };
+                              j->documents, j->objects,  j->services, j->options, j->command,  j->group,   j->patch };
     for (size_t i = 0; i < sizeof owned / sizeof(json_t *); i++)
         json_decref(owned[i]);
 }

@@ -17,6 +17,7 @@ struct inject_request {
     const char *image;
     const char *workload, *container; /* NULL: the only one */
     int replicas;                     /* 0: keep them */
+    const char *resources;            /* of the added containers, like "cpu=50m,memory=32Mi", or NULL */
     bool no_sidecar, shared_volumes;
     json_t *options; /* of `run`, like {"--slots": "2", "--warm": true}; false removes an option of an earlier pass */
     json_t *command; /* the words after "--"; empty: the container's */
@@ -46,6 +47,7 @@ struct inject {
     json_t *objects;           /* the documents, and the items of Lists */
     json_t *services;          /* those that reach only the leader */
     json_t *options, *command; /* as in the request, but complete */
+    json_t *patch;             /* removes from the running workload what server-side apply would keep */
     json_t *group;
     json_t *workload, *pod, *container; /* borrowed from the documents; `pod` is the spec of the template */
     const char *name;                   /* of the workload */

@@ -68,6 +68,8 @@ void inject_allow_kill(struct inject *j);                                      /
 void inject_check_hazards(struct inject *j);                                   /* hazards.c */
 void inject_set_rollout(struct inject *j);                                     /* rollout.c */
 void inject_take_probes(struct inject *j);                                     /* probes.c */
+void inject_replace_probes(struct inject *j);                                  /* kubelet.c */
+void inject_set_resources(struct inject *j);                                   /* resources.c */
 void inject_plan_readiness(struct inject *j);                                  /* readiness.c */
 void inject_set_readiness(struct inject *j, const struct inject_needs *needs); /* readiness.c */
 void inject_grant_rights(struct inject *j, const struct inject_needs *needs);  /* rights.c */

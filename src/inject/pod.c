@@ -4,10 +4,7 @@
 
 #include "inject/internal.h"
 
-enum {
-    RELEASE_S = 10,      /* of the grace period, to release the lease after the worker has ended */
-    PROBE_TIMEOUT_S = 7, /* /livez waits up to 5 s for the election */
-};
+enum { RELEASE_S = 10 }; /* of the grace period, to release the lease after the worker has ended */
 
 #define APPLICATION_VARIABLE "LEASEHOLD_IN_APPLICATION"
 
@@ -30,14 +27,6 @@ static void add_variable(json_t *container, const char *name, json_t *field)
     if (!tree_find(tree_get(container, "env"), "name", name))
         tree_put(container, "env", json_pack("{ss s{s{sO}}}", "name", name, "valueFrom", "fieldRef", "fieldPath", field));
     json_decref(field);
-}
-
-static void add_probe(json_t *container, const char *field, const char *path, int period_s)
-{
-    if (!tree_get(container, field))
-        tree_set(container, field,
-                 json_pack("{s{ss ss} si si}", "httpGet", "path", path, "port", PORT_NAME, "periodSeconds", period_s, "timeoutSeconds",
-                           PROBE_TIMEOUT_S));
 }
 
 /* A variable, since an older image would reject the option. */
@@ -65,8 +54,7 @@ static void wrap_container(struct inject *j)
     mount_volumes(j->container);
 
     tree_put(j->container, "ports", json_pack("{ss si}", "name", PORT_NAME, "containerPort", j->port));
-    add_probe(j->container, "livenessProbe", "/livez", 10);
-    add_probe(j->container, "readinessProbe", "/readyz", 1); /* after a takeover, a Service has no endpoint until this passes */
+    inject_replace_probes(j);
 }
 
 /* ---- our containers ---- */
@@ -75,25 +63,6 @@ static void copy_field(json_t *to, json_t *from, const char *path)
 {
     if (tree_get(from, path))
         tree_set(to, path, json_deep_copy(tree_get(from, path)));
-}
-
-/* Sets only what the application sets, too. So a quota still admits the Pod, and it keeps its QoS class. */
-static void set_resources(const struct inject *j, json_t *helper)
-{
-    static const struct {
-        const char *request, *limit, *usual, *most;
-    } kinds[] = {
-        { "resources.requests.cpu", "resources.limits.cpu", "5m", "100m" },
-        { "resources.requests.memory", "resources.limits.memory", "16Mi", "64Mi" },
-    };
-    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
-        if (tree_get(j->container, kinds[i].limit)) {
-            tree_set(helper, kinds[i].request, json_string(kinds[i].most));
-            tree_set(helper, kinds[i].limit, json_string(kinds[i].most));
-        } else if (tree_get(j->container, kinds[i].request)) {
-            tree_set(helper, kinds[i].request, json_string(kinds[i].usual));
-        }
-    }
 }
 
 static void confine(const struct inject *j, json_t *helper)
@@ -105,8 +74,6 @@ static void confine(const struct inject *j, json_t *helper)
             json_pack("{sb sb s{s[s]}}", "allowPrivilegeEscalation", false, "readOnlyRootFilesystem", true, "capabilities", "drop", "ALL"));
     for (size_t i = 0; i < sizeof inherited / sizeof *inherited; i++)
         copy_field(tree_get(helper, "securityContext"), tree_get(j->container, "securityContext"), inherited[i]);
-    if (!tree_get(helper, "resources"))
-        set_resources(j, helper);
 }
 
 static void add_installer(struct inject *j)

@@ -136,7 +136,6 @@ void inject_take_probes(struct inject *j)
         if (!tree_get(j->request->options, kinds[i].option))
             take_probe(j, kinds[i].field, kinds[i].option, probe);
         json_decref(probe);
-        json_object_del(j->container, kinds[i].field);
     }
 }
 

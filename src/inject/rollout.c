@@ -110,23 +110,19 @@ static bool may_have_unwrapped_pods(const struct inject *j)
 }
 
 /* Server-side apply cannot remove the rollingUpdate that the server has added as a default, not even with a null. */
-static void recreate(struct inject *j)
-{
-    char target[TARGET_MAX];
-    if (!tree_is(j->workload, "spec.strategy.type", "Recreate"))
-        inject_warn(j,
-                    "server-side apply cannot switch a running Deployment to Recreate: give Helm 4 --server-side=false, or first run "
-                    "`kubectl patch %s -p '{\"spec\":{\"strategy\":{\"type\":\"Recreate\",\"rollingUpdate\":null}}}'`",
-                    target_of(j, target));
-    tree_set(j->workload, "spec.strategy", json_pack("{ss}", "type", "Recreate"));
-}
-
 static void keep_replicas(struct inject *j)
 {
-    char target[TARGET_MAX];
-    if (tree_is(j->workload, "kind", "Deployment"))
-        recreate(j);
+    char target[TARGET_MAX], patch[INJECT_MESSAGE_MAX] = "";
+    if (tree_is(j->workload, "kind", "Deployment")) {
+        if (!tree_is(j->workload, "spec.strategy.type", "Recreate"))
+            tree_set(j->patch, "spec.strategy", json_pack("{ss sn}", "type", "Recreate", "rollingUpdate"));
+        tree_set(j->workload, "spec.strategy", json_pack("{ss}", "type", "Recreate"));
+    }
 
+    json_dumpb(j->patch, patch, sizeof patch - 1, JSON_COMPACT);
+    if (json_object_size(j->patch) > 0)
+        inject_warn(j, "server-side apply can keep old fields: give Helm 4 --server-side=false, or first run `kubectl patch %s -p '%s'`",
+                    target_of(j, target), patch);
     TREE_EACH (volume, tree_get(j->pod, "volumes"))
         if (is_for_one_node(j, volume))
             inject_warn(j, "volume %s needs a new claim with ReadWriteMany before %s can have standbys", tree_text(volume, "name"),

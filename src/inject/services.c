@@ -6,12 +6,12 @@
 #define LEADER_LABEL "leasehold.dev/leader=true"
 #define ROLLOUT_ANNOTATION "leasehold.dev/rollout"
 
-/* True if the Service selects the Pods of `workload`, apart from the label `key`. */
-static bool selects(json_t *service, json_t *workload, const char *key)
+/* True if the Service selects Pods with these labels, apart from the label `key`. */
+static bool selects(json_t *service, json_t *labels, const char *key)
 {
     json_t *selector = json_copy(tree_get(service, "spec.selector"));
     json_object_del(selector, key);
-    bool result = json_object_size(selector) > 0 && tree_selects(selector, tree_get(workload, POD_LABELS));
+    bool result = json_object_size(selector) > 0 && tree_selects(selector, labels);
     json_decref(selector);
     return result;
 }
@@ -21,12 +21,25 @@ static bool is_headless(json_t *service)
     return tree_is(service, "spec.clusterIP", "None") || tree_find(tree_get(service, "spec.clusterIPs"), "", "None");
 }
 
+/* Returns the labels of the Pods that an object of any kind has beside ours, or NULL if they are not meant to get traffic. */
+static json_t *labels_of_other(const struct inject *j, json_t *object)
+{
+    bool is_pod = tree_is(object, "kind", "Pod");
+    json_t *owner = json_array_get(tree_get(object, "metadata.ownerReferences"), 0), *job = tree_get(object, "spec.jobTemplate");
+    json_t *pod = is_pod ? object : tree_get(job ? job : object, "spec.template");
+    bool is_our_child = tree_is(owner, "name", j->name) && tree_is(j->workload, "kind", tree_text(owner, "kind"));
+    bool ends = tree_is(pod, "spec.restartPolicy", "Never") || tree_is(pod, "spec.restartPolicy", "OnFailure");
+    bool is_task = (ends || tree_annotation(object, "helm.sh/hook")[0]) && !tree_find(tree_get(pod, "spec.containers"), "ports", NULL);
+    if (is_our_child || is_task || (is_pod && owner)) /* its owner speaks for such a Pod */
+        return NULL;
+    return tree_get(object, "spec.workloadRef") ? tree_get(object, "spec.selector.matchLabels") : tree_get(pod, "metadata.labels");
+}
+
 static void check_others(struct inject *j, json_t *service, const char *key)
 {
     TREE_EACH (other, j->objects) {
-        bool serves = tree_is(other, "apiVersion", "apps/v1") && !tree_get(other, "metadata.ownerReferences");
         bool is_neighbour = other != j->workload && inject_is_nearby(j, other, tree_text(other, "kind"));
-        if (serves && is_neighbour && selects(service, other, key))
+        if (is_neighbour && selects(service, labels_of_other(j, other), key))
             inject_refuse(j,
                           "Service %s also selects the Pods of %s, which would lose their traffic: add a label to its selector that "
                           "only the Pods of one workload have",
@@ -40,7 +53,7 @@ static void route(struct inject *j, const char *key, const char *value)
         inject_refuse(j, "all Pods of %s have the label %s: give --label-pod another key", j->name, key);
 
     TREE_EACH (service, j->objects) {
-        if (!inject_is_nearby(j, service, "Service") || !selects(service, j->workload, key))
+        if (!inject_is_nearby(j, service, "Service") || !selects(service, tree_get(j->workload, POD_LABELS), key))
             continue;
         const char *name = tree_text(service, "metadata.name");
         if (is_headless(service)) {

@@ -198,7 +198,7 @@ def test_a_service_announces_a_rollout_that_the_policy_may_reject():
 def test_an_option_replaces_a_probe_that_run_rejects():
     text = APP + "        livenessProbe: {grpc: {port: 80}}\n"
     assert "use tcpSocket" in refusal(text=text)
-    assert "grpc" not in inject('--liveness-probe={"tcpSocket":{"port":80}}', text=text)
+    assert "grpc" not in inject('--liveness-probe={"tcpSocket":{"port":80}}', text=text).replace("grpc: null", "")
 
 
 def test_limits():

@@ -16,7 +16,7 @@
 #include "settings/locks.h"
 #include "wire/object.h"
 
-enum { FLAG_IMAGE = FLAGS, FLAG_WORKLOAD, FLAG_CONTAINER, FLAG_REPLICAS, FLAG_NO_SIDECAR, FLAG_SHARED_VOLUMES, INJECT_FLAGS };
+enum { FLAG_IMAGE = FLAGS, FLAG_WORKLOAD, FLAG_CONTAINER, FLAG_REPLICAS, FLAG_NO_SIDECAR, FLAG_SHARED, FLAG_RESOURCES, INJECT_FLAGS };
 _Static_assert((int)INJECT_FLAGS <= (int)FLAGS_MAX, "struct arguments has room for all values");
 enum { REPLICAS_MAX = 10000 };
 
@@ -28,7 +28,8 @@ struct flag inject_flags[INJECT_FLAGS + 1] = {
                         "run N Pods with rolling updates; only for a workload that is new or wrapped already [keep the replicas, and use "
                         "Recreate]" },
     [FLAG_NO_SIDECAR] = { "no-sidecar", 0, NULL, "omit the sidecar that releases the lease after a crash; for Kubernetes before 1.29" },
-    [FLAG_SHARED_VOLUMES] = { "shared-volumes", 0, NULL, "declare that all Pods can mount the volumes at the same time" },
+    [FLAG_SHARED] = { "shared-volumes", 0, NULL, "declare that all Pods can mount the volumes at the same time" },
+    [FLAG_RESOURCES] = { "helper-resources", 0, "LIST", "requests and limits of the added containers, like cpu=50m,memory=32Mi" },
 };
 
 void cli_inject_prepare(void)
@@ -86,8 +87,9 @@ static int read_request(const struct arguments *a, struct inject_request *r)
     r->image = a->values[FLAG_IMAGE];
     r->workload = a->values[FLAG_WORKLOAD];
     r->container = a->values[FLAG_CONTAINER];
+    r->resources = a->values[FLAG_RESOURCES];
     r->no_sidecar = a->values[FLAG_NO_SIDECAR] != NULL;
-    r->shared_volumes = a->values[FLAG_SHARED_VOLUMES] != NULL;
+    r->shared_volumes = a->values[FLAG_SHARED] != NULL;
     for (int i = 0; i < a->rest_count; i++)
         json_array_append_new(r->command, json_string(a->rest[i]));
 

@@ -240,7 +240,7 @@ static void probes_and_ports(void **state)
     (void)state;
     CHECK(.container = "ports: [{name: p, containerPort: 0x50}], startupProbe: {httpGet: {port: p, path: /$x}, periodSeconds: 3}",
           .has = "--startup-probe={\"httpGet\":{\"host\":\"$(LEASEHOLD_POD_IP)\",\"path\":\"/$$x\",\"port\":80},\"periodSeconds\":3}",
-          .lacks = "startupProbe");
+          .lacks = "periodSeconds: 3");
     CHECK(.container = "env: [{name: A, value: '\"'}], livenessProbe: {exec: {command: [$(A), $$(A), $(date), '1']}}",
           .has = "[\"\\\"\",\"$$(A)\",\"$$(date)\",\"1\"]");
     CHECK(.container = "readinessProbe: {tcpSocket: {port: p}}", .error = "names the port 'p'");
@@ -267,7 +267,7 @@ static void added_containers(void **state)
           .has = "drop: - ALL runAsUser: 7 runAsNonRoot: true seccompProfile: type: RuntimeDefault");
     CHECK(.container = "resources: {limits: {cpu: 1, memory: 1Gi}}",
           .has = "requests: cpu: 100m memory: 64Mi limits: cpu: 100m memory: 64Mi");
-    CHECK(.container = "resources: {requests: {cpu: 1}}", .has = "cpu: 5m", .lacks = "memory");
+    CHECK(.container = "resources: {requests: {cpu: 1}}", .has = "cpu: 100m", .lacks = "memory");
     CHECK(.request.no_sidecar = true, .lacks = "restartPolicy");
     CHECK(.pod = "shareProcessNamespace: true", .lacks = "restartPolicy", .note = "lease expires");
 }

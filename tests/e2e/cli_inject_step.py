@@ -1,0 +1,208 @@
+"""What the first step of `leasehold inject` needs in order to leave a Pod and its traffic. tests/interop/first_step.py has a real server."""
+import json
+import re
+import subprocess
+
+import pytest
+from support import BUILD
+
+LABELS = {"app": "web"}
+SERVICE = {"kind": "Service", "metadata": {"name": "web"}, "spec": {"selector": LABELS}}
+SIZE = {"cpu": "250m", "memory": "256Mi"}
+USUAL = "requests: cpu: 100m memory: 64Mi limits: cpu: 100m memory: 64Mi"
+
+
+def template(pod=None, **container):
+    return {"metadata": {"labels": LABELS}, "spec": {"containers": [{"name": "web", "image": "web", "command": ["web"], **container}], **(pod or {})}}
+
+
+def workload(kind="Deployment", pod=None, **container):
+    spec = {"selector": {"matchLabels": LABELS}, "template": template(pod, **container)}
+    return {"apiVersion": "apps/v1", "kind": kind, "metadata": {"name": "web", "namespace": "shop"}, "spec": spec}
+
+
+def call(objects, *options):
+    text = "\n---\n".join(one if isinstance(one, str) else json.dumps(one) for one in objects)
+    return subprocess.run([BUILD / "leasehold", "inject", "--image=leasehold", *options], input=text, capture_output=True, text=True, check=False)
+
+
+def inject(objects, *options):
+    done = call(objects, *options)
+    assert done.returncode == 0, done.stderr
+    assert call([done.stdout]).stdout == done.stdout
+    return done.stdout
+
+
+def refusal(objects, *options):
+    done = call(objects, *options)
+    assert (done.returncode, done.stdout) == (1, "")
+    return done.stderr
+
+
+def flat(text):
+    return " ".join(text.split())
+
+
+# ---- resources ------------------------------------------------------------------------------------------------------
+
+
+def added(output):
+    """The resources of the added containers, which must be the same."""
+    found = {flat(text) for text in re.findall(r"\n {8}resources:((?:\n {10}.*)*)", output.partition("leasehold-install")[2])}
+    assert len(found) <= 1
+    return "".join(found)
+
+
+def limit_range(kind="Container", namespace="shop", **fields):
+    return {"kind": "LimitRange", "metadata": {"namespace": namespace}, "spec": {"limits": [{"type": kind, **fields}]}}
+
+
+def quota(hard, used=None, **spec):
+    return {"kind": "ResourceQuota", "spec": {"hard": hard, **spec}, "status": {"used": used}}
+
+
+def cpu(request, limit=None):
+    return f"requests: cpu: {request}" + (f" limits: cpu: {limit}" if limit else "")
+
+
+ONE_CPU = workload(resources={"requests": {"cpu": 1}})
+FULL_POD = workload(pod={"resources": {"requests": SIZE}}, resources={"requests": SIZE})
+
+
+@pytest.mark.parametrize(("objects", "expected"), [
+    ([workload()], ""),
+    ([workload(resources={"requests": SIZE})], USUAL),
+    ([workload(resources={"limits": SIZE})], USUAL),
+    ([workload(resources={"requests": {"cpu": "99m"}})], cpu("99m")),
+    ([workload(resources={"requests": {"cpu": 0.1}})], cpu("100m", "100m")),
+    ([workload(resources={"limits": {"cpu": "10m"}})], cpu("100m", "100m")),
+    ([ONE_CPU, limit_range(min={"cpu": "0.3"}), limit_range(min={"cpu": "200m"})], cpu('"0.3"', '"0.3"')),
+    ([ONE_CPU, limit_range(min={"cpu": "200m"}, namespace="other")], cpu("100m", "100m")),
+    ([ONE_CPU, limit_range("Pod", min={"cpu": "200m"})], cpu("100m")),
+    ([workload(), limit_range(max={"cpu": "50m"}), limit_range(max={"cpu": "80m"})], cpu("50m", "50m")),
+    ([workload(), limit_range(default=SIZE)], USUAL),
+    ([workload(), limit_range(min={"memory": "0.1G"})], "requests: memory: 0.1G limits: memory: 0.1G"),
+    ([FULL_POD], ""),
+    ([workload(pod={"resources": {"limits": {}}}, resources={"limits": SIZE})], USUAL),
+    ([workload(pod={"resources": {"requests": {"cpu": "350m"}}}, resources={"requests": SIZE}), limit_range(min={"cpu": "10m"})], cpu("100m", "100m")),
+])
+def test_resources_of_the_added_containers(objects, expected):
+    assert added(inject(objects)) == expected
+
+
+@pytest.mark.parametrize(("objects", "options", "reason"), [
+    ([ONE_CPU, quota({"cpu": "1099m"})], [], "requests.cpu of web exceeds the 1099m of its quota"),
+    ([ONE_CPU, quota({"requests.cpu": 3.2})], ["--replicas=3"], "the 3.2 of its quota"),
+    ([ONE_CPU, quota({"requests.cpu": "8"}, {"requests.cpu": "7901m"}, scopes=["NotTerminating"])], [], "its quota"),
+    ([workload(resources={"limits": SIZE}), quota({"limits.memory": "319Mi"})], [], "like --helper-resources memory=0"),
+    ([workload(resources={"limits": SIZE}), limit_range("Pod", max=SIZE)], [], "a LimitRange for Pods"),
+    ([FULL_POD, limit_range(min={"cpu": "10m"})], [], "the 250m of the Pod's resources"),
+    ([workload(pod={"resources": {"limits": SIZE}})], ["--helper-resources=cpu=1", "--no-sidecar"], "the Pod's resources"),
+    ([ONE_CPU, limit_range(min={"cpu": "10m"})], ["--helper-resources=cpu=9m"], "a LimitRange rejects cpu=9m"),
+    ([ONE_CPU, limit_range(max={"cpu": 1})], ["--helper-resources=cpu=2"], "a LimitRange rejects cpu=2"),
+    ([ONE_CPU, limit_range(maxLimitRequestRatio={"cpu": 2})], ["--helper-resources=cpu=0"], "a LimitRange rejects cpu=0"),
+])
+def test_no_room(objects, options, reason):
+    assert reason in refusal(objects, *options)
+
+
+@pytest.mark.parametrize(("rule", "options"), [
+    (quota({"cpu": "1100m"}), []),
+    (quota({"cpu": 8}, {"cpu": "7900m"}), []),
+    (quota({"cpu": 8}, {"cpu": 8}), ["--helper-resources=cpu=0"]),
+    (quota({"cpu": 8}, {"cpu": 8}), ["--no-sidecar"]),
+    (quota({"cpu": 1}, scopes=["Terminating"]), []),
+    (quota({"cpu": 1}, scopeSelector={}), []),
+])
+def test_enough_room(rule, options):
+    inject([ONE_CPU, rule], *options)
+
+
+def test_a_second_pass_changes_resources_only_for_a_reason():
+    first = inject([workload(resources={"limits": SIZE})], "--helper-resources=cpu=20m")
+    assert added(first) == USUAL.replace("100m", "20m")
+    assert added(inject([first], "--helper-resources=memory=1Gi")) == USUAL.replace("100m", "20m").replace("64Mi", "1Gi")
+    assert added(inject([limit_range(min={"cpu": "20m"}), first])) == added(first)
+    assert added(inject([limit_range(min={"cpu": "21m"}), first])) == USUAL
+
+    earlier = inject([workload(resources={"requests": {"cpu": "5m"}})]).replace("5m", "250m", 1)
+    assert added(inject([earlier])) == cpu("5m")
+    assert added(inject([limit_range(default={"cpu": 1}, maxLimitRequestRatio={"cpu": 4}), earlier])) == cpu("100m", "100m")
+
+
+@pytest.mark.parametrize("value", ["", "cpu", "cpu=", "cpu=-1", "cpu=0x1", "cpu=inf", "cpu=1e99", "memory=1MB", "gpu=1", "cpu=1,", "cpu=1 memory=1"])
+def test_wrong_resources(value):
+    assert "write it like cpu=100m,memory=64Mi" in refusal([workload()], f"--helper-resources={value}")
+
+
+# ---- probes ---------------------------------------------------------------------------------------------------------
+
+PROBES = {"startupProbe": {"exec": {"command": ["started"]}}, "readinessProbe": {"tcpSocket": {"port": 80}, "initialDelaySeconds": 5},
+          "livenessProbe": {"httpGet": {"port": 80, "scheme": "HTTPS"}, "periodSeconds": 3}}
+RECREATE = {"strategy": {"type": "Recreate", "rollingUpdate": None}}
+
+
+def patch_of(objects, *options):
+    found = re.search(r"`kubectl patch \w+ web -n shop -p '(.*?)'`", call(objects, *options).stderr)
+    return found and json.loads(found[1])["spec"]
+
+
+def test_each_field_of_the_old_probes_is_replaced_or_null():
+    output = flat(inject([workload(**PROBES)]))
+    assert "startupProbe: httpGet: path: /livez port: leasehold periodSeconds: 1 timeoutSeconds: 7 failureThreshold: 60 exec: null" in output
+    assert "livenessProbe: httpGet: path: /livez port: leasehold scheme: null periodSeconds: 10 timeoutSeconds: 7" in output
+    assert "path: /readyz port: leasehold periodSeconds: 1 timeoutSeconds: 7 tcpSocket: null initialDelaySeconds: null" in output
+    assert not re.search("null|startupProbe", inject([workload()]))
+
+
+def test_the_patch_removes_only_probes_that_would_leave_something():
+    removal = {"template": {"spec": {"containers": [{"name": "web", **dict.fromkeys(PROBES)}]}}}
+    assert patch_of([workload(**PROBES)]) == {**RECREATE, **removal}
+    assert patch_of([workload("StatefulSet", **PROBES)]) == removal
+    assert patch_of([workload(livenessProbe={"httpGet": {"path": "/", "port": 80}})]) == RECREATE
+    assert patch_of([workload("StatefulSet")]) is None
+    assert patch_of([workload(**PROBES)], "--replicas=3") is None
+
+
+# ---- other workloads ------------------------------------------------------------------------------------------------
+
+
+def other(kind, spec, **metadata):
+    return {"apiVersion": "example.com/v1", "kind": kind, "metadata": {"name": "old", **metadata}, "spec": spec}
+
+
+ONCE = {"restartPolicy": "Never"}
+PORTS = [{"containerPort": 80}]
+
+
+@pytest.mark.parametrize("neighbour", [
+    other("Rollout", {"template": template()}),
+    other("Rollout", {"selector": {"matchLabels": LABELS}, "workloadRef": {"kind": "Deployment", "name": "elsewhere"}}),
+    other("DeploymentConfig", {"template": template()}),
+    other("DaemonSet", {"template": template()}, ownerReferences=[{"kind": "Operator", "name": "web"}]),
+    other("ReplicaSet", {"template": template()}, ownerReferences=[{"kind": "Rollout", "name": "web"}]),
+    other("Pod", template()["spec"], labels=LABELS),
+    other("Job", {"template": template(ONCE, ports=PORTS)}),
+    other("CronJob", {"jobTemplate": {"spec": {"template": template(ONCE, ports=PORTS)}}}),
+])
+def test_a_service_must_not_lose_other_pods(neighbour):
+    assert "Service web also selects the Pods of old" in refusal([SERVICE, workload(), neighbour])
+
+
+@pytest.mark.parametrize("neighbour", [
+    other("Rollout", {"template": template()}, namespace="other"),
+    other("Rollout", {"template": {"metadata": {"labels": {"app": "other"}}}}),
+    other("Rollout", {"workloadRef": {"kind": "Deployment", "name": "elsewhere"}}),
+    other("ReplicaSet", {"template": template()}, ownerReferences=[{"kind": "Deployment", "name": "web"}]),
+    other("Pod", template()["spec"], labels=LABELS, ownerReferences=[{"kind": "ReplicaSet", "name": "web-1"}]),
+    other("Pod", template()["spec"], labels=LABELS, annotations={"helm.sh/hook": "test"}),
+    other("Job", {"template": template(ONCE)}),
+    other("PodDisruptionBudget", {"selector": {"matchLabels": LABELS}}, labels=LABELS),
+])
+def test_objects_without_traffic_are_no_reason(neighbour):
+    assert "leasehold.dev/leader" in inject([SERVICE, workload(), neighbour])
+
+
+def test_the_template_of_a_rollout_is_refused():
+    rollout = other("Rollout", {"workloadRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}})
+    assert "Rollout old takes its Pods from web by workloadRef" in refusal([workload(), rollout])
