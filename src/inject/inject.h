@@ -33,13 +33,14 @@ struct inject_needs {
 };
 
 struct inject {
-    json_t *run;      /* the command line, from the word "run" on */
-    json_t *refusals; /* sentences; if there is one, there is no output */
-    json_t *warnings; /* sentences about the output */
-    json_t *steps;    /* sentences: what to do with the output */
-    json_t *commands; /* lines for a shell, which the last step introduces */
-    json_t *changes;  /* options for the next try after a refusal, like {"--container": "web"}; null: omit it */
-    json_t *lookup;   /* the words of a command that prints the end of the next try, or NULL */
+    json_t *run;       /* the command line, from the word "run" on */
+    json_t *refusals;  /* sentences; if there is one, there is no output */
+    json_t *warnings;  /* sentences about the output */
+    json_t *steps;     /* sentences: what to do with the output */
+    json_t *commands;  /* lines for a shell, which the last step introduces */
+    json_t *changes;   /* options for the next try after a refusal, like {"--container": "web"}; null: omit it */
+    json_t *lookup;    /* the words of a command that prints the end of the next try, or NULL */
+    size_t bad_probes; /* how many refusals are for a probe that `run` would reject */
 
     /* The rest is private. */
     const struct inject_request *request;

@@ -26,25 +26,31 @@ static bool reaches_server(json_t *rule)
 void inject_check_network(struct inject *j)
 {
     const char *egress = NULL, *ingress = NULL, *address = tree_text(j->options, "--outlive-address");
-    bool has_server = false, has_messages = false;
+    bool has_server = false, can_send = false, can_receive = false;
     TREE_EACH (policy, j->objects) {
         json_t *spec = tree_get(policy, "spec"), *types = tree_get(spec, "policyTypes");
         if (!inject_is_nearby(j, policy, "NetworkPolicy") ||
             !tree_selects(tree_get(spec, "podSelector.matchLabels"), tree_get(j->workload, POD_LABELS)))
             continue;
         bool is_egress = types ? tree_find(types, "", "Egress") : json_array_get(tree_get(spec, "egress"), 0);
+        bool is_ingress = !types || tree_find(types, "", "Ingress");
         if (is_egress)
             egress = tree_text(policy, "metadata.name");
-        if (!types || tree_find(types, "", "Ingress"))
+        if (is_ingress)
             ingress = tree_text(policy, "metadata.name");
-        TREE_EACH (rule, tree_get(spec, "egress"))
-            has_server = has_server || (is_egress && reaches_server(rule));
-        TREE_EACH (rule, tree_get(spec, "ingress"))
-            has_messages = has_messages || allows(rule, "UDP", inject_port_of(address));
+        TREE_EACH (rule, is_egress ? tree_get(spec, "egress") : NULL) {
+            has_server = has_server || reaches_server(rule);
+            can_send = can_send || allows(rule, "UDP", inject_port_of(address));
+        }
+        TREE_EACH (rule, is_ingress ? tree_get(spec, "ingress") : NULL)
+            can_receive = can_receive || allows(rule, "UDP", inject_port_of(address));
     }
 
     if (egress && !has_server)
         inject_warn(j, "NetworkPolicy %s limits egress: no worker starts unless the Pods may reach the API server", egress);
-    if (ingress && !has_messages && inject_outlives(j))
-        inject_warn(j, "NetworkPolicy %s blocks --outlive: allow UDP between the Pods at %s", ingress, address);
+    const char *blocker = egress && !can_send ? egress : NULL;
+    if (ingress && !can_receive)
+        blocker = ingress;
+    if (blocker && inject_outlives(j))
+        inject_warn(j, "NetworkPolicy %s blocks --outlive: allow UDP between the Pods at %s", blocker, address);
 }

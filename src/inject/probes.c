@@ -110,6 +110,7 @@ static void take_probe(struct inject *j, const char *field, const char *option, 
     bool is_grpc = tree_get(probe, "grpc");
     if (is_grpc) {
         inject_refuse(j, "the %s of %s has grpc, which is not supported: use tcpSocket, or exec with grpc_health_probe", field, j->name);
+        j->bad_probes++;
         tree_set(probe, "tcpSocket.port", json_integer(tree_number(probe, "grpc.port", 0)));
         json_object_del(probe, "grpc");
     }

@@ -29,10 +29,14 @@ static json_t *labels_of_other(const struct inject *j, json_t *object)
     json_t *pod = is_pod ? object : tree_get(job ? job : object, "spec.template");
     bool is_our_child = tree_is(owner, "name", j->name) && tree_is(j->workload, "kind", tree_text(owner, "kind"));
     bool ends = tree_is(pod, "spec.restartPolicy", "Never") || tree_is(pod, "spec.restartPolicy", "OnFailure");
-    bool is_task = (ends || tree_annotation(object, "helm.sh/hook")[0]) && !tree_find(tree_get(pod, "spec.containers"), "ports", NULL);
+    bool is_task = ends || tree_annotation(object, "helm.sh/hook")[0];
+    TREE_EACH (container, tree_get(pod, "spec.containers"))
+        is_task = is_task && json_array_size(tree_get(container, "ports")) == 0;
     if (is_our_child || is_task || (is_pod && owner)) /* its owner speaks for such a Pod */
         return NULL;
-    return tree_get(object, "spec.workloadRef") ? tree_get(object, "spec.selector.matchLabels") : tree_get(pod, "metadata.labels");
+    if (tree_get(object, "spec.workloadRef"))
+        return tree_get(object, "spec.selector.matchLabels");
+    return tree_get(pod, "spec") ? tree_get(pod, "metadata.labels") : NULL; /* a SealedSecret has a template, too */
 }
 
 static void check_others(struct inject *j, json_t *service, const char *key)

@@ -121,7 +121,7 @@ static void list_name(char names[NAMES_MAX], const char *name)
 
 static bool has_pods(json_t *object)
 {
-    bool has_template = tree_get(object, "spec.template") || tree_get(object, "spec.jobTemplate");
+    bool has_template = tree_get(object, "spec.template.spec") || tree_get(object, "spec.jobTemplate");
     return has_template || tree_get(object, "spec.workloadRef") || tree_is(object, "kind", "Pod");
 }
 

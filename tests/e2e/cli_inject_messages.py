@@ -59,6 +59,13 @@ def test_all_reasons_come_in_one_run():
     assert len(done.stderr.splitlines()) == len(reasons) + len(["next step", "the look-up", "the next try"])
 
 
+@pytest.mark.parametrize(("more", "status"), [
+    ("", 2), ("        readinessProbe: {grpc: {port: 1}}\n", 2), ("  paused: true\n", 2), ("        lifecycle: {postStart: {}}\n", 1),
+])
+def test_a_grpc_probe_keeps_its_exit_status(more, status):
+    assert call(IMAGE, text=APP + "        livenessProbe: {grpc: {port: 1}}\n" + more).returncode == status
+
+
 def test_the_next_try_passes():
     text = APP + """\
         livenessProbe: {grpc: {port: 7070}, periodSeconds: 3}
@@ -91,11 +98,16 @@ def test_the_input_controls_neither_the_shell_nor_the_terminal():
 
 @pytest.mark.parametrize(("kind", "spec"), [("DaemonSet", "template"), ("CronJob", "jobTemplate"), ("Rollout", "workloadRef"), ("Pod", "os")])
 def test_an_unsupported_kind_is_named(kind, spec):
-    other = f"---\nkind: {kind}\nmetadata: {{name: web}}\nspec: {{{spec}: {{}}}}\n"
+    other = f"---\nkind: {kind}\nmetadata: {{name: web}}\nspec: {{{spec}: {{spec: {{}}}}}}\n"
     for stderr in refusal(text=other + SERVICE), refusal("--workload=web", text=APP + other):
         assert f"{kind}/web is not supported" in stderr
         assert len(stderr.splitlines()) == 1
     inject(text=APP + other)
+
+
+def test_a_template_of_something_else_is_no_workload():
+    secret = "---\n{kind: SealedSecret, metadata: {name: web}, spec: {template: {type: Opaque}}}\n"
+    assert "no workload 'web'" in refusal("--workload=web", text=APP + secret)
 
 
 @pytest.mark.parametrize("count", [100, 101])
@@ -199,6 +211,9 @@ def test_only_a_network_policy_that_blocks_gets_a_warning(specs, blocks):
 
 @pytest.mark.parametrize(("specs", "blocks"), [
     ([], False), (["ingress: [{ports: [{port: 14040}]}]"], True), (["ingress: [{ports: [{port: 14040, protocol: UDP}]}]"], False),
+    (["ingress: []", "policyTypes: [Egress], ingress: [{}], egress: [{}]"], True),
+    (["policyTypes: [Egress], egress: [{ports: [{port: 443}]}]"], True),
+    (["policyTypes: [Egress], egress: [{ports: [{port: 443}, {port: 14040, protocol: UDP}]}]"], False),
 ])
 def test_only_a_network_policy_that_blocks_outlive_gets_a_warning(specs, blocks):
     assert ("allow UDP" in notes("--outlive=1h", text=policies(*specs))) == blocks

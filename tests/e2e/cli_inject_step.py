@@ -197,6 +197,8 @@ def test_a_service_must_not_lose_other_pods(neighbour):
     other("Pod", template()["spec"], labels=LABELS, ownerReferences=[{"kind": "ReplicaSet", "name": "web-1"}]),
     other("Pod", template()["spec"], labels=LABELS, annotations={"helm.sh/hook": "test"}),
     other("Job", {"template": template(ONCE)}),
+    other("Job", {"template": template(ONCE, ports=[])}),
+    other("SealedSecret", {"template": {"metadata": {"labels": LABELS}, "type": "Opaque"}}),
     other("PodDisruptionBudget", {"selector": {"matchLabels": LABELS}}, labels=LABELS),
 ])
 def test_objects_without_traffic_are_no_reason(neighbour):

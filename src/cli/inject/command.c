@@ -278,7 +278,8 @@ static int filter(const struct arguments *a, const struct inject_request *reques
 
     if (read_input(a->operands[0], input, &size) && inject_plan(request, input, size, &j)) {
         bool is_valid = read_run(j.run, run, release, &needs);
-        if (json_array_size(j.refusals) == 0 && !is_valid)
+        bool has_other_reason = json_array_size(j.refusals) > j.bad_probes;
+        if (!has_other_reason && (!is_valid || j.bad_probes > 0))
             code = EXIT_USAGE;
         char *output = inject_render(&j, &needs);
         if (output && is_valid) {

@@ -13,7 +13,7 @@
 #define SERVICE(spec) "{kind: Service, metadata: {name: s}, spec: {" spec "}}"
 #define CLAIM(mode) "{kind: PersistentVolumeClaim, metadata: {name: data}, spec: {accessModes: [" mode "]}}"
 #define VOLUME "volumes: [{name: v, persistentVolumeClaim: {claimName: data}}]"
-#define OTHER "{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {template: {metadata: {labels: {app: a}}}}}"
+#define OTHER "{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {template: {metadata: {labels: {app: a}}, spec: {}}}}"
 #define WRAPPED "command: [/.leasehold/bin/leasehold, run, app, --, work]"
 
 struct example {
