@@ -1,12 +1,12 @@
 #include "camel/apply.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "camel/keys.h"
 #include "camel/names.h"
+#include "settings/locks.h"
 
 struct reading {
     leasehold_options *o; /* the values so far; its error is the message about the present entry */
@@ -50,13 +50,6 @@ static bool is_prefixed(const struct key *key)
 
 /* ---- Camel's keys ---- */
 
-/* Camel makes a valid name of a Lease in this way (NativeLeaseResourceManager). */
-static void normalize(char *name)
-{
-    for (; *name; name++)
-        *name = (char)(isalnum((unsigned char)*name) || *name == '.' ? tolower((unsigned char)*name) : '-');
-}
-
 /* Adds KEY=VALUE to the selector, in place of another value of that key. */
 static int add_label(leasehold_options *o, const char *label)
 {
@@ -79,7 +72,7 @@ static int set_camels(struct reading *r, const struct entry *e, const struct key
     if (error < 0)
         return error;
     if (is_prefix)
-        normalize(translated);
+        locks_normalize(translated);
 
     error =
         key->id == SETTING_SELECTOR ? add_label(r->o, translated) : leasehold_options_set(r->o, settings_table[key->id].name, translated);

@@ -37,10 +37,11 @@ static bool was_decided_on_this_object(struct lock *lock, const leasehold_group 
         next->create = create;
         next->object = create ? dialect_new_object(lock->dialect, lock->namespace_, lock->name) : lock_copy_object(lock);
         next->error = next->object ? 0 : LEASEHOLD_ERR_MEMORY;
+        next->may_refuse = dialect_may_refuse(lock->dialect, next->object);
     }
     if (create || next->create || next->error < 0)
         return next->create == create;
-    if (lock->dialect->refuse(next->object, g->name, message, sizeof message))
+    if (next->may_refuse && lock->dialect->refuse(next->object, g->name, message, sizeof message))
         return false;
     lock->dialect->read(next->object, g->name, &present);
     return record_equal(&present, election_record(&g->election));

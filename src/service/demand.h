@@ -34,7 +34,7 @@ enum rank {
 /* A write that is being prepared. All zero: none. */
 struct next_write {
     json_t *object; /* NULL: no group has added its record yet, or there was an error */
-    bool create;
+    bool create, may_refuse;
     bool has_records;        /* of any group */
     int error;               /* LEASEHOLD_ERR_*: the write cannot be prepared; 0: no error */
     leasehold_time deadline; /* the earliest deadline of its groups */

@@ -17,7 +17,7 @@ static bool is_a_loss(const leasehold_group *g, const struct election_event *eve
 static bool is_refused(const leasehold_group *g, const json_t *object, char message[MESSAGE_MAX])
 {
     if (!g->refusal || election_state(&g->election) == ELECTION_RELEASING)
-        return g->lock->dialect->refuse(object, g->name, message, MESSAGE_MAX);
+        return g->lock->may_refuse && g->lock->dialect->refuse(object, g->name, message, MESSAGE_MAX);
     snprintf(message, MESSAGE_MAX, "%s", g->refusal);
     return true;
 }
@@ -65,6 +65,7 @@ void feed_verdict(struct lock *lock, enum pending pending, const struct verdict 
 {
     const struct election_event failed = { .kind = v->kind, .failure = v->failure, .retry_after_ns = v->retry_after_ns };
     lock->received = v->object;
+    lock->may_refuse = dialect_may_refuse(lock->dialect, v->object);
     lock->received_version = v->version;
     for (leasehold_group *g = lock->groups; g; g = g->next_in_lock)
         if (pending == PENDING_NONE || !g->pending[pending])

@@ -37,6 +37,7 @@ struct lock {
     struct record_version version;
     /* Set while the groups are stepped with an object that was received. */
     json_t *received;
+    bool may_refuse;
     struct record_version received_version;
     uint64_t watched_version; /* of the last event of the watch; 0: none yet */
 

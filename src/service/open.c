@@ -29,9 +29,7 @@ struct plan {
 static int make_plan(leasehold_service *s, const leasehold_options *o, const char *name, int role, struct plan *ret)
 {
     locks_find(o, LOCK_NAMED, s->namespace_, name, &ret->lock);
-    if (!ret->lock.dialect->group_is_good(name, s->error, sizeof s->error) || !options_name_is_good("group", name, s->error))
-        return LEASEHOLD_ERR_ARGUMENT;
-    if (!options_name_is_good("the name of the lock", ret->lock.name, s->error))
+    if (!locks_group_is_good(o, name, s->error))
         return LEASEHOLD_ERR_ARGUMENT;
     int error = options_election(o, &ret->settings, s->error);
     if (error < 0)

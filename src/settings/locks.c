@@ -1,5 +1,6 @@
 #include "settings/locks.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -23,6 +24,20 @@ static const char *or_else(const char *text, const char *other)
     return text[0] ? text : other;
 }
 
+void locks_normalize(char *name)
+{
+    for (; *name; name++)
+        *name = (char)(isalnum((unsigned char)*name) || *name == '.' ? tolower((unsigned char)*name) : '-');
+}
+
+static void name_as_camel(const char *prefix, const char *group, struct lock_address *ret)
+{
+    snprintf(ret->name, sizeof ret->name, "%s-%s", prefix, group);
+    locks_normalize(ret->name);
+    for (size_t size = strlen(ret->name); size > 0 && strchr("-.", ret->name[size - 1]); size--)
+        ret->name[size - 1] = '\0';
+}
+
 static void find(const leasehold_options *o, enum lock_role role, const char *namespace_, const char *group, struct lock_address *ret)
 {
     const char *kind = role >= LOCK_CAMELS ? dialect_lease.name : or_else(text_of(o, role, SETTING_LOCK), dialect_lease.name);
@@ -33,9 +48,9 @@ static void find(const leasehold_options *o, enum lock_role role, const char *na
              role == LOCK_CAMELS_AT_HOME ? namespace_ : or_else(text_of(o, role, SETTING_NAMESPACE), namespace_));
 
     if (role >= LOCK_CAMELS)
-        snprintf(ret->name, sizeof ret->name, "%s-%s", o->locks.camels_prefix, group);
+        name_as_camel(o->locks.camels_prefix, group, ret);
     else if (o->locks.name_is_prefix && !ret->dialect->shared && !is_former_name)
-        snprintf(ret->name, sizeof ret->name, "%s-%s", name, group);
+        name_as_camel(name, group, ret);
     else
         snprintf(ret->name, sizeof ret->name, "%s", or_else(name, group));
 }
@@ -48,9 +63,23 @@ bool locks_find(const leasehold_options *o, enum lock_role role, const char *nam
     bool is_elsewhere = strcmp(ret->namespace_, named.namespace_) != 0;
     if (role == LOCK_NAMED)
         return true;
+    if (role == LOCK_FORMER && group[0] && !object_name_is_good(group)) /* earlier releases reject this name */
+        return false;
     if (role == LOCK_FORMER)
         return is_elsewhere || ret->dialect != named.dialect || strcmp(ret->name, named.name) != 0;
     return o->locks.camels_prefix[0] && (role == LOCK_CAMELS || is_elsewhere);
+}
+
+bool locks_group_is_good(const leasehold_options *o, const char *group, char message[MESSAGE_MAX])
+{
+    struct lock_address lock;
+    find(o, LOCK_NAMED, "", group, &lock);
+    if (!lock.dialect->shared && !o->values[SETTING_LOCK_NAME].text)
+        return options_name_is_good("group", group, message);
+
+    /* A Lease with a name of its own takes the groups of both kinds. None of them needs an escape in logs, metrics or queries. */
+    bool fits = (!lock.dialect->shared && object_name_is_good(group)) || dialect_configmap.group_is_good(group, message, MESSAGE_MAX);
+    return fits && options_name_is_good("the name of the lock", lock.name, message);
 }
 
 bool locks_name_one_lease(const leasehold_options *o)

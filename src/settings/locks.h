@@ -25,6 +25,12 @@ struct lock_address {
  * one, or the settings are not those of a Camel. */
 bool locks_find(const leasehold_options *o, enum lock_role role, const char *namespace_, const char *group, struct lock_address *ret);
 
+/* Returns false and writes a message if the lock that the settings name cannot have this group. */
+bool locks_group_is_good(const leasehold_options *o, const char *group, char message[MESSAGE_MAX]);
+
+/* Replaces characters as Camel does in the name of a Lease (NativeLeaseResourceManager). */
+void locks_normalize(char *name);
+
 /* True if the settings put all groups on one Lease. */
 bool locks_name_one_lease(const leasehold_options *o);
 

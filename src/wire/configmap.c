@@ -228,39 +228,59 @@ static bool configmap_group_is_good(const char *group, char *message, size_t siz
     size_t bad = strspn(group, ASCII_ALPHANUMERIC "-._");
     if (length > 0 && length <= most && bad == length)
         return true;
-    if (bad < length)
-        snprintf(message, size,
-                 "group %.80s has the character '%.1s', which a key of a ConfigMap must not have: use letters, digits, '-', '.' and '_'",
-                 group, (unsigned char)group[bad] < 0x80 ? group + bad : "?");
+    if (bad < length) /* the rest of the name may not be printable */
+        snprintf(message, size, "the name of a group has the character '%c' after \"%.*s\": use letters, digits, '-', '.' and '_'",
+                 group[bad] >= ' ' && group[bad] <= '~' ? group[bad] : '?', bad < 80 ? (int)bad : 80, group);
     else
         snprintf(message, size, "group %.80s%s has %zu bytes, but a key of a ConfigMap leaves room for 1 to %zu: give it another name",
                  group, length > 80 ? "..." : "", length, most);
     return false;
 }
 
+/* Returns the group of a key that has this prefix, if it is `group` in upper or lower case. `group` NULL: any. */
+static const char *group_of(const char *key, const char *prefix, const char *group)
+{
+    size_t size = strlen(prefix);
+    if (strncmp(key, prefix, size) != 0 || strlen(key) > KEY_SIZE_MAX)
+        return NULL;
+    return !group || strcasecmp(key + size, group) == 0 ? key + size : NULL;
+}
+
 static bool configmap_refuse(const json_t *object, const char *group, char *message, size_t size)
 {
-    char key[KEY_ROOM];
-    const char *name = object_name(object);
-    if (fields_get(fields_get(object, "data"), key_of(KEY_LOCAL_TIMESTAMP, group, key))) {
-        snprintf(message, size,
-                 "group %.80s in ConfigMap %.80s is the lock of a released version of Apache Camel (it has %s%.80s), which does not use "
-                 "leases: choose another group or ConfigMap (option lock-name), or remove the key when no such Camel runs any more",
-                 group, name ? name : "?", KEY_LOCAL_TIMESTAMP, group);
-        return true;
+    char own[KEY_ROOM];
+    const char *name = object_name(object) ? object_name(object) : "?", *key;
+    json_t *data = json_object_get(object, "data"), *value;
+    bool is_new = !group || !(fields_get(data, key_of(KEY_POD, group, own)) || fields_get(data, key_of(KEY_TIMESTAMP, group, own)));
+    /* A name in another case is another group, so its worker would run beside Camel's. */
+    json_object_foreach(data, key, value)
+    {
+        const char *released = group_of(key, KEY_LOCAL_TIMESTAMP, group), *leased = group_of(key, KEY_TIMESTAMP, group);
+        if (released) {
+            snprintf(message, size,
+                     "group %.80s in ConfigMap %.80s is the lock of a released version of Apache Camel (it has %.103s), which does not use "
+                     "leases: choose another group or ConfigMap (option lock-name), or remove the key when no such Camel runs any more",
+                     released, name, key);
+            return true;
+        }
+        if (is_new && leased && !fields_get(data, key_of(KEY_MARK, leased, own))) {
+            snprintf(message, size, "Apache Camel leads the group %.80s in ConfigMap %.80s: write the name in the same case", leased, name);
+            return true;
+        }
     }
+
     const char *record = object_text(fields_get(fields_get(fields_get(object, "metadata"), "annotations"), RECORD_ANNOTATION));
     if (record && record[0]) {
         snprintf(message, size,
                  "ConfigMap %.80s is the lock of another elector (it has the annotation %s), which ignores what Leasehold writes: choose "
                  "another ConfigMap (option lock-name), or remove the annotation when no such elector runs any more",
-                 name ? name : "?", RECORD_ANNOTATION);
+                 name, RECORD_ANNOTATION);
         return true;
     }
     if (json_is_true(json_object_get(object, "immutable"))) {
         snprintf(message, size,
                  "ConfigMap %.80s is immutable, so no candidate can lead with it: delete it, or choose another one (option lock-name)",
-                 name ? name : "?");
+                 name);
         return true;
     }
     return false;

@@ -14,6 +14,11 @@ const struct dialect *dialect_find(const char *name)
     return NULL;
 }
 
+bool dialect_may_refuse(const struct dialect *d, const json_t *object)
+{
+    return !d->shared || d->refuse(object, NULL, NULL, 0);
+}
+
 json_t *dialect_new_object(const struct dialect *d, const char *namespace_, const char *name)
 {
     json_t *object = json_pack("{s:s, s:s, s:{s:s, s:s}}", "apiVersion", d->api_version, "kind", d->kind, "metadata", "name", name,

@@ -57,7 +57,7 @@ struct dialect {
     /* Calls `fn` with the name of every group in a shared object that has or had a holder. NULL where !shared. */
     void (*each_group)(const json_t *object, void (*fn)(void *user, const char *group), void *user);
 
-    /* Returns false and writes a message when an object of this kind cannot have a group with this name. */
+    /* Returns false and writes a message when an object of this kind cannot have a group with this name. NULL where !shared. */
     bool (*group_is_good)(const char *group, char *message, size_t size);
 
     /* Returns the text of an operator's request to hand the group over (wire/handover.h), or NULL when there is none.
@@ -69,7 +69,7 @@ struct dialect {
 
     /* Returns true and writes a message when no candidate of ours may campaign for the group in this object. Either
      * the object cannot be written, or it is the lock of other electors, with another rule for how long a holder is
-     * valid. */
+     * valid. Where shared, this looks at all keys, and `group` NULL asks whether any group may be refused. */
     bool (*refuse)(const json_t *object, const char *group, char *message, size_t size);
 };
 
@@ -78,6 +78,9 @@ extern const struct dialect dialect_configmap;
 
 /* Returns the dialect with this name, or NULL. */
 const struct dialect *dialect_find(const char *name);
+
+/* Returns false if refuse() is false for every group. This saves a search of all keys for each of thousands of groups. */
+bool dialect_may_refuse(const struct dialect *d, const json_t *object);
 
 /* Returns the smallest object with which a lock of this dialect is created: apiVersion, kind, metadata.name and
  * namespace, and the labels if the dialect has any. The caller owns it. NULL when out of memory. */

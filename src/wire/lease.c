@@ -146,15 +146,6 @@ static int lease_put(json_t *object, const char *group, const struct record *rec
     return record->mark.present ? put_mark(object, &record->mark, mark_holder) : 0;
 }
 
-static bool lease_group_is_good(const char *group, char *message, size_t size)
-{
-    /* Every name is good, because the group is not part of the object. */
-    (void)group;
-    (void)message;
-    (void)size;
-    return true;
-}
-
 static bool lease_refuse(const json_t *object, const char *group, char *message, size_t size)
 {
     const char *name = object_name(object);
@@ -204,7 +195,6 @@ const struct dialect dialect_lease = {
     .stamp_unit_us = 1,
     .read = lease_read,
     .put = lease_put,
-    .group_is_good = lease_group_is_good,
     .handover = lease_handover,
     .handover_patch = lease_handover_patch,
     .refuse = lease_refuse,

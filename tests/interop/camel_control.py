@@ -18,7 +18,7 @@ from interop.realserver import NAMESPACE, REPOSITORY, RESTRICTED, ApiError, Real
 from support import BUILD, LEASEHOLD, STAMPER
 from support.process import wait_for, whole_lines
 
-POD, GROUP, RESOURCE = "control-0", "g", "locks"
+POD, GROUP, RESOURCE = "control-0", "order_Import_", "locks"
 PATIENCE_S = 60
 # Of ours: short, so that a lock which went by time would be taken at once.
 SETTINGS = {"lease-duration": "5s", "renew-deadline": "3s", "retry-period": "1s", "foreign-lease": "5s"}
@@ -74,12 +74,13 @@ class Held:
         return self.start("run", LEASEHOLD, "run", GROUP, *flags, "--identity", "run", "--", STAMPER, self.folder / "stamps")
 
     def start_ours(self):
-        """The program, the events for scripts, and a program of somebody who links the library."""
+        """The program, the events for scripts, a program of somebody who links the library, and the group in lower case."""
         flags, variables = self.common()
         run = self.start_run(*flags)
         candidate = self.start("candidate", LEASEHOLD, "candidate", GROUP, *flags, "--identity", "candidate", "-o", "json")
         library = self.start("library", "stdbuf", "-oL", BUILD / "examples" / "example_own_loop", GROUP, "1000000", **variables, LEASEHOLD_IDENTITY="library")
-        return run, candidate, library
+        lower = self.start("lower", LEASEHOLD, "candidate", GROUP.lower(), *flags, "--identity", "lower", "-o", "json")
+        return run, candidate, library, lower
 
     def none_began(self):
         self.assertEqual([path.name for path in self.folder.glob("stamps*")], [], "the worker of `run` was started")
@@ -102,7 +103,8 @@ class Held:
         self.assertEqual({field["manager"] for field in left["metadata"]["managedFields"]}, {"fabric8-kubernetes-client"})
         self.none_began()
         self.assertTrue(all(program.alive() for program in ours), "they look on until the lock is free")
-        run, *others = ours
+        run, *others, lower = ours
+        lower.crash()
         run.terminate()
         self.assertEqual(run.wait(), 0, "exit code on standby")
         # What the sentence says to do when no such Camel runs any more.
@@ -160,7 +162,7 @@ class ConfigMap(Held, unittest.TestCase):
 
 
 class Lease(Held, unittest.TestCase):
-    lock, kind, name, mark = "lease", "Lease", f"{RESOURCE}-{GROUP}", "provider=camel"
+    lock, kind, name, mark = "lease", "Lease", f"{RESOURCE}-order-import", "provider=camel"
     collection = RealServer.lease_path()
 
     def grant(self):

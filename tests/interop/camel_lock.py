@@ -191,3 +191,20 @@ class Wrong(Beside):
         for group in GROUPS:
             self.wait_stint(group, 0, a)
             wait_for(lambda g=group: any(f"a took {g}" in fault for fault in self.faults_of_ours()), self.faults_of_ours, TAKEOVER_S)  # the witness may lag
+
+
+class Names(Stage):
+    def test_a_name_is_shared_as_it_is_written(self):
+        group = "order_Import"
+        peer = self.peer("p", groups=(group,))
+        self.wait_stint(group, 0, [peer])
+        lower = self.start(Ours("lower", self.folder, group.lower()))
+        wait_for(lambda: any("the same case" in e["reason"] for e in lower.events(group.lower()) if e["event"] == "warning"), "the guard", TAKEOVER_S)
+        self.assertEqual(lower.stints(), [])
+        lower.crash()
+
+        ours = self.start(Ours("a", self.folder, group))
+        wait_for(lambda: ours.told(group), "ours to know the leader", TAKEOVER_S)
+        peer.crash()
+        self.wait_stint(group, 0, [ours])
+        self.assertEqual(self.record(group).holder, "a")

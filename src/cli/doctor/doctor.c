@@ -11,7 +11,7 @@
 #include "cli/common/document.h"
 #include "cli/common/log.h"
 #include "cli/common/text.h"
-#include "wire/dialect.h"
+#include "settings/locks.h"
 #include "base/time_text.h"
 
 enum { FLAG_TIMEOUT, FLAG_PID, FLAGS };
@@ -66,18 +66,6 @@ static int print_report(const struct doctor_report *r, bool json, const char *gr
     return doctor_failed(r) ? EXIT_FAILED : EXIT_OK;
 }
 
-/* An invalid name is a usage error, not a finding. */
-static bool check(const struct arguments *a, const char *group)
-{
-    char message[MESSAGE_MAX];
-    const struct dialect *dialect = options_dialect(a->options);
-    if (group && (!options_name_is_good("group", group, message) || !dialect->group_is_good(group, message, sizeof message))) {
-        cli_log("doctor", "%s", message);
-        return false;
-    }
-    return true;
-}
-
 /* Replaces our options by those of the process that campaigns for this group, if there is one. The options on our command line count more.
  * Returns false after printing an error. */
 static bool take_options(struct arguments *a, const struct command *commands, const char *group, struct doctor_run *run)
@@ -104,11 +92,16 @@ static bool take_options(struct arguments *a, const struct command *commands, co
 static int examine(struct arguments *a, const struct command *commands, struct doctor_run *run)
 {
     const char *group = a->operands_count ? a->operands[0] : NULL;
+    char message[MESSAGE_MAX];
     int64_t timeout_ns = INT64_C(10000000000);
     if (a->operands_count > 1 || a->rest)
         return flags_refuse(a, "takes one GROUP or none");
-    if (!flags_duration(a, FLAG_TIMEOUT, &timeout_ns) || !take_options(a, commands, group, run) || !check(a, group))
+    if (!flags_duration(a, FLAG_TIMEOUT, &timeout_ns) || !take_options(a, commands, group, run))
         return EXIT_USAGE;
+    if (group && !locks_group_is_good(a->options, group, message)) { /* a usage error, not a finding */
+        cli_log("doctor", "%s", message);
+        return EXIT_USAGE;
+    }
     struct doctor_report *report = calloc(1, sizeof *report);
     if (!report) {
         cli_log("doctor", "out of memory");

@@ -7,6 +7,7 @@
 #include "cli/common/log.h"
 #include "cli/common/slots.h"
 #include "cli/release/internal.h"
+#include "settings/locks.h"
 
 _Static_assert((int)OPERANDS_MAX >= (int)SLOTS_MAX, "all slots of a candidate can be named");
 
@@ -44,8 +45,7 @@ static bool check_groups(const struct release *r)
 {
     char message[MESSAGE_MAX];
     for (int i = 0; i < r->a->operands_count; i++) {
-        const char *group = r->a->operands[i];
-        if (!options_name_is_good("group", group, message) || !r->dialect->group_is_good(group, message, sizeof message)) {
+        if (!locks_group_is_good(r->a->options, r->a->operands[i], message)) {
             cli_log(r->command, "%s", message);
             return false;
         }

@@ -30,6 +30,8 @@ static bool read_one_of(struct run_config *c, const char *list, char message[FLA
         for (size_t i = 0; i < c->group_count; i++)
             if (strcmp(c->groups[i], name) == 0)
                 return flags_error(message, "--one-of names '%s' twice", name);
+        if (name[0] == '-')
+            return flags_error(message, "--one-of names a group that begins with '-', which `release` would read as an option");
         if (c->group_count == ONE_OF_MAX)
             return flags_error(message, "--one-of takes at most %d groups", ONE_OF_MAX);
         c->groups[c->group_count++] = name;
@@ -72,9 +74,8 @@ static bool read_groups(struct run_config *c, const struct arguments *a, char me
 
 static bool check_names(const struct run_config *c, char message[FLAGS_MESSAGE_MAX])
 {
-    const struct dialect *dialect = options_dialect(c->options);
     for (size_t i = 0; i < c->group_count; i++)
-        if (!options_name_is_good("group", c->groups[i], message) || !dialect->group_is_good(c->groups[i], message, MESSAGE_MAX))
+        if (!locks_group_is_good(c->options, c->groups[i], message))
             return false;
     return true;
 }

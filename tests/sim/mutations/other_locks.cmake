@@ -5,3 +5,4 @@ foreach(name former_lock_ignored former_lock_first_403 camel_work_goes_on camel_
   trace_mutation(${name} service other_locks script.c)
   target_link_libraries(mutant_${name} PRIVATE module_camel)
 endforeach()
+trace_mutation(camel_in_another_case wire configmap)

@@ -303,6 +303,11 @@ static void locks_that_nobody_of_us_may_stand_for_are_refused(void **state)
         { &dialect_configmap, DATA("\"leader.pod.g\":\"a\",\"leader.local.timestamp.g\":\"2024-01-01T00:00:00Z\""),
           "leader.local.timestamp.g" },
         { &dialect_configmap, DATA("\"leader.local.timestamp.other\":\"2024-01-01T00:00:00Z\""), NULL },
+        { &dialect_configmap, DATA("\"leader.pod.g\":\"a\",\"leader.local.timestamp.G\":\"\""), "leader.local.timestamp.G" },
+        { &dialect_configmap, DATA("\"leader.timestamp.G\":\"\""), "the same case" },
+        { &dialect_configmap, DATA("\"leader.timestamp.G\":\"\",\"leasehold.term.G\":\"\""), NULL },
+        { &dialect_configmap, DATA("\"leader.timestamp.G\":\"\",\"leader.pod.g\":\"\""), NULL },
+        { &dialect_configmap, DATA("\"leader.timestamp.Gg\":\"\""), NULL },
         { &dialect_configmap, CONFIGMAP(",\"immutable\":true"), "immutable" },
         { &dialect_configmap, CONFIGMAP(",\"immutable\":false"), NULL },
         { &dialect_configmap, HELD("2017-08-08T14:43:24Z"), NULL },
@@ -323,8 +328,10 @@ static void locks_that_nobody_of_us_may_stand_for_are_refused(void **state)
         char sentence[640] = "";
         json_t *object = parse(cases[i].object);
         assert_int_equal(cases[i].dialect->refuse(object, "g", sentence, sizeof sentence), cases[i].says != NULL);
-        if (cases[i].says)
+        if (cases[i].says) {
             assert_non_null(strstr(sentence, cases[i].says));
+            assert_true(dialect_may_refuse(cases[i].dialect, object));
+        }
         json_decref(object);
     }
 }

@@ -7,9 +7,11 @@ use super::{leasehold_group, leasehold_options, leasehold_record, leasehold_serv
 extern "C" {
     /// Takes part in the election of a group, or observes it, from the next leasehold_service_dispatch() on.
     ///
-    /// `name` is the name of the group: a DNS subdomain of at most 253 bytes. With the default lock, the lock object has the same name. `role`
-    /// is LEASEHOLD_CANDIDATE or LEASEHOLD_OBSERVER. `overrides` are settings that this group has instead of those of the service; NULL: none.
-    /// The API server and the log are the same for all groups.
+    /// `name` is the name of the group. By default the Lease has the same name, so it must be a DNS subdomain of at most 253 bytes. With a
+    /// ConfigMap or a lock-name, it may be any 236 or fewer letters, digits, '-', '.' and '_'.
+    ///
+    /// `role` is LEASEHOLD_CANDIDATE or LEASEHOLD_OBSERVER. `overrides` are settings that this group has instead of those of the service; NULL:
+    /// none. The API server and the log are the same for all groups.
     ///
     /// \*ret is a reference that the caller owns. If you drop the last reference, the group ends without releasing the lock, see
     /// leasehold_group_unref(). If `ret` is NULL, the service keeps the group until the group has closed.
