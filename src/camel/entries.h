@@ -11,6 +11,7 @@
 #include "settings/options.h"
 
 enum { ENTRIES_MAX = 40000, ENTRY_INACTIVE = -1 };
+#define ENTRIES_UNREAD "Leasehold does not read %.300s, so the application may use another lock (docs/settings.md)"
 
 struct entry {
     char *written;   /* the key as in the file, with dots between the levels of YAML */

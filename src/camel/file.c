@@ -11,12 +11,21 @@
 #include "camel/apply.h"
 #include "camel/former.h"
 #include "camel/keys.h"
+#include "camel/placeholders.h"
 #include "camel/profiles.h"
 #include "camel/syntax.h"
 #include "settings/locks.h"
 
+/* True for a variable that the frameworks read and Leasehold does not. */
+static bool is_unread(const char *key)
+{
+    if (key_after(key, "spring.profiles"))
+        return !placeholders_variable(key, "_"); /* it is written in lower case */
+    return key_is(key, "spring.application.json") || key_after(key, "spring.config") || key_is(key, "quarkus.config.locations");
+}
+
 /* In the frameworks, a variable like CAMEL_CLUSTER_KUBERNETES_CONFIGMAPNAME overrides all files. */
-static int add_variable(struct entries *all, const char *variable)
+static int add_variable(struct entries *all, const char *variable, leasehold_options *warnings)
 {
     char key[KEY_NAME_MAX], origin[KEY_NAME_MAX];
     size_t size = strcspn(variable, "=");
@@ -25,10 +34,9 @@ static int add_variable(struct entries *all, const char *variable)
     for (size_t i = 0; i < size; i++)
         key[i] = (char)(variable[i] == '_' ? '.' : tolower((unsigned char)variable[i]));
     key[size] = '\0';
-    if (!keys_has_camels_prefix(key))
-        return 0;
-
     snprintf(origin, sizeof origin, "variable %.*s", (int)size, variable);
+    if (!keys_has_camels_prefix(key))
+        return variable[size + 1] && is_unread(key) ? options_warn(warnings, ENTRIES_UNREAD, origin) : 0;
     int error = entries_add(all, origin, &(struct property){ .name = key, .value = variable + size + 1 });
     if (error == 0)
         all->list[all->count - 1].rank = INT_MAX / 2;
@@ -41,9 +49,12 @@ static int collect(struct entries *all, const char *source, const char *text, si
     int error = syntax_read(all, source, text, size);
     if (error == 0)
         error = profiles_apply(all, source, warnings);
-    if (error == 0 && keys_survey(all, NULL).is_applications)
+    if (error == 0 && keys_survey(all, NULL).is_applications) {
+        if (access(".env", F_OK) == 0)
+            error = options_warn(warnings, ENTRIES_UNREAD, "the file .env");
         for (size_t i = 0; error == 0 && environ && environ[i]; i++)
-            error = add_variable(all, environ[i]);
+            error = add_variable(all, environ[i], warnings);
+    }
     entries_sort(all);
     return error;
 }

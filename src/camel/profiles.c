@@ -90,9 +90,24 @@ static bool is_for_quarkus(const struct entries *all)
     return getenv("QUARKUS_PROFILE") != NULL;
 }
 
+/* Counts the variable and the documents that set a list. */
+static int count_sources(const struct entries *all, const char *key)
+{
+    int count = placeholders_variable(key, "_") != NULL, document = -1;
+    for (const struct entry *e = all->list; e && e < all->list + all->count; e++) {
+        if (is_list(e, key) && e->document != document) {
+            document = e->document;
+            count++;
+        }
+    }
+    return count;
+}
+
 static int find_quarkus_profiles(struct entries *all, struct profiles *p)
 {
     int error = activate(all, p, "quarkus.config.profile.parent"), parents = p->count;
+    if (error == 0 && count_sources(all, "spring.profiles.active") + count_sources(all, "spring.profiles.include") > 0)
+        error = options_warn(p->warnings, ENTRIES_UNREAD, "Spring Boot's profiles beside settings of Quarkus");
     if (error == 0)
         error = activate(all, p, "quarkus.profile");
     return error == 0 && p->count == parents ? activate_names(all, p, "prod") : error;
@@ -101,6 +116,8 @@ static int find_quarkus_profiles(struct entries *all, struct profiles *p)
 static int find_spring_profiles(struct entries *all, struct profiles *p)
 {
     int error = activate(all, p, "spring.profiles.include");
+    if (error == 0 && count_sources(all, "spring.profiles.include") > 1)
+        error = options_warn(p->warnings, ENTRIES_UNREAD, "more than one spring.profiles.include");
     if (error == 0)
         error = activate(all, p, "spring.profiles.active");
     if (error == 0 && p->count == 0)

@@ -87,7 +87,7 @@ static char *put_utf8(char *to, uint32_t c)
 static const char *decode_unicode(const char *from, char **to)
 {
     uint32_t c, low;
-    if (hex4(from, &c) < 0 || c == 0 || (c >= 0xdc00 && c <= 0xdfff))
+    if (hex4(from, &c) < 0 || (c >= 0xdc00 && c <= 0xdfff))
         return NULL;
     from += 4;
     if (c >= 0xd800 && c <= 0xdbff) {
@@ -96,7 +96,7 @@ static const char *decode_unicode(const char *from, char **to)
         c = 0x10000 + ((c - 0xd800) << 10) + (low - 0xdc00);
         from += 6;
     }
-    *to = put_utf8(*to, c);
+    *to = put_utf8(*to, c ? c : 0x7f); /* a string cannot have NUL; a setting rejects DEL, too */
     return from;
 }
 

@@ -186,6 +186,78 @@ static void a_key_without_effect_gets_a_warning(void **state)
     is("password", "p");
 }
 
+static void a_source_that_is_not_read_gets_a_warning(void **state)
+{
+    (void)state;
+    static const char *const variables[] = { "SPRING_APPLICATION_JSON", "spring.application.json",          "SPRING_CONFIG_IMPORT",
+                                             "SPRING_CONFIG_LOCATION",  "SPRING_CONFIG_ADDITIONALLOCATION", "SPRING_CONFIG_NAME",
+                                             "spring_profiles_active",  "QUARKUS_CONFIG_LOCATIONS" };
+    for (size_t i = 0; i < sizeof variables / sizeof *variables; i++) {
+        setenv(variables[i], "secret", 1);
+        warns(NAME "=x", variables[i]);
+        assert_null(strstr(o->warnings[0], "secret"));
+        reads("lock-name=x"); /* no application reads this file */
+        assert_int_equal(o->warning_count, 0);
+        setenv(variables[i], "", 1);
+    }
+
+    reads(NAME "=x\nspring.profiles.include[0]=a\nspring.profiles.include[1]=b");
+    assert_int_equal(o->warning_count, 0);
+    warns(NAME "=x\nspring.profiles.include=a\n#---\nspring.profiles.include=b", "more than one spring.profiles.include");
+    setenv("SPRING_PROFILES_INCLUDE", "b", 1);
+    warns(NAME "=x\nspring.profiles.include=a", "more than one spring.profiles.include");
+    warns(NAME "=x\nquarkus.url=y", "beside settings of Quarkus");
+    reads(NAME "=x");
+    assert_int_equal(o->warning_count, 0);
+}
+
+static void a_file_of_variables_gets_a_warning(void **state)
+{
+    (void)state;
+    char folder[] = "/tmp/leasehold-env-XXXXXX";
+    assert_non_null(mkdtemp(folder));
+    assert_int_equal(chdir(folder), 0);
+    FILE *file = fopen(".env", "we");
+    assert_non_null(file);
+    fclose(file);
+    warns(NAME "=x", "does not read the file .env");
+    assert_int_equal(unlink(".env") + chdir("/") + rmdir(folder), 0);
+}
+
+static void only_the_application_may_have_a_nul(void **state)
+{
+    (void)state;
+    names("csv.quote=\\u0000\n" NAME "=x", "x");
+    rejects("identity=a\\u0000b", "control character");
+}
+
+static void camel_forms_the_name_of_its_lease(void **state)
+{
+    (void)state;
+    static const char *const cases[][2] = {
+        { "orderImport", "x-orderimport" },
+        { "order_import", "x-order-import" },
+        { "_A.b_-.", "x--a.b" },
+        { "a.b--c", "x-a.b--c" },
+        { "_", "x" },
+    };
+    struct lock_address a;
+    char message[MESSAGE_MAX];
+    reads(QUARKUS "resource-type=Lease\n" QUARKUS "resource-name=x");
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        assert_true(locks_group_is_good(o, cases[i][0], message));
+        assert_true(locks_find(o, LOCK_NAMED, "home", cases[i][0], &a));
+        assert_string_equal(a.name, cases[i][1]);
+        assert_true(locks_find(o, LOCK_CAMELS, "home", cases[i][0], &a));
+        assert_string_equal(a.name, cases[i][1]);
+    }
+    assert_false(locks_group_is_good(o, "a._b", message)); /* the server rejects Camel's name, too */
+    assert_false(locks_group_is_good(o, "a b", message));
+    assert_false(locks_group_is_good(o, "", message));
+    assert_true(locks_find(o, LOCK_FORMER, "home", "a.b--c", &a));
+    assert_false(locks_find(o, LOCK_FORMER, "home", "orderImport", &a));
+}
+
 static bool is_active(const char *expression)
 {
     char text[256];
@@ -312,6 +384,10 @@ int main(void)
         cmocka_unit_test_teardown(yaml_is_read_as_the_frameworks_do, ends),
         cmocka_unit_test_teardown(keys_of_the_application_are_neither_ours_nor_typos, ends),
         cmocka_unit_test_teardown(a_key_without_effect_gets_a_warning, ends),
+        cmocka_unit_test_teardown(a_source_that_is_not_read_gets_a_warning, ends),
+        cmocka_unit_test_teardown(a_file_of_variables_gets_a_warning, ends),
+        cmocka_unit_test_teardown(only_the_application_may_have_a_nul, ends),
+        cmocka_unit_test_teardown(camel_forms_the_name_of_its_lease, ends),
         cmocka_unit_test_teardown(spring_has_profiles, ends),
         cmocka_unit_test_teardown(quarkus_has_profiles, ends),
         cmocka_unit_test_teardown(files_of_profiles_and_variables_override, ends),

@@ -90,7 +90,6 @@ static void what_is_no_line_is_told(void **state)
 {
     (void)state;
     fails("a = \\u12", 1);
-    fails("a = \\u0000", 1);
     fails("a=b\n\nc = \\ud83d", 3);
     fails("a = \\ude00", 1);
 }
