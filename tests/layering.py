@@ -63,7 +63,7 @@ DECIDER_LINKS = re.compile(r"""^(_.* | mem(cpy|set|cmp|move) | str(cmp|len|rchr|
     | leasehold_(event_.*|options_(set|error)|strerror|service_(open|stop|error|unref))
     | leasehold_group_(open|close|unref|name|namespace|identity|resign|work_stopped|work_paused)
     | (job|lease_set|vitals)_(?!log|runner).* | service_attach_run | once_every_.* | rollout_set_worker | notice_withhold_label
-    | session_another_leads | slots_(open_base|base_is_forbidden) | supervisor_(exit_code|ended_by_term))$""", re.VERBOSE)
+    | warm_set_loading | session_another_leads | slots_(open_base|base_is_forbidden) | supervisor_(exit_code|ended_by_term))$""", re.VERBOSE)
 
 
 def included(path: pathlib.Path) -> Iterator[tuple[int, bool, str]]:

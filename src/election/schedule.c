@@ -27,8 +27,8 @@ static int64_t may_acquire_at(const struct election *e, leasehold_time now)
 {
     /* The record can still be ours, after we stepped down because no answer came. Our work has ended, so we may lead again (rule "own
      * record"). */
-    return time_max(e->writes.ours ? NOW : reached_by_all_at(time_later(e->observed.wait_until, e->observed.acquire_at), now),
-                    e->leaving.hold_until_ns);
+    leasehold_time own_turn = time_after(time_later(e->observed.wait_until, e->observed.acquire_at), e->settings.loading_delay_ns);
+    return time_max(e->writes.ours ? NOW : reached_by_all_at(own_turn, now), e->leaving.hold_until_ns);
 }
 
 /* Returns true when a candidate waits for a lock object that is missing, or has not looked since. Its leader may restore it at any time, or

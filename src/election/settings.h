@@ -40,7 +40,8 @@ struct election_settings {
     int64_t long_lease_max_ns;
     /* How long to retry a release that also records a result, which other candidates must not miss. 0: it records none. */
     int64_t release_limit_ns;
-    bool work_is_killed; /* at kill_at, whatever it does; so the term may last longer than D */
+    int64_t loading_delay_ns; /* the work is not prepared: other candidates go first at a free lock, by this time */
+    bool work_is_killed;      /* at kill_at, whatever it does; so the term may last longer than D */
     /* Programs that this process did not start do the work. They can outlive it by one term. */
     bool work_is_elsewhere;
     /* The object also has the records of other groups, so writes take turns (ELECTION_WRITE_ALLOWED). */

@@ -7,6 +7,7 @@
 enum { RELEASE_S = 10 }; /* of the grace period, to release the lease after the worker has ended */
 
 #define APPLICATION_VARIABLE "LEASEHOLD_IN_APPLICATION"
+#define ANNOUNCES_VARIABLE "LEASEHOLD_WARM_ANNOUNCES"
 
 static const char *revision_label(const struct inject *j)
 {
@@ -44,6 +45,16 @@ static void wrap_container(struct inject *j)
 {
     json_t *command = json_pack("[s]", PROGRAM);
     json_array_extend(command, j->run);
+    json_t *announces = tree_get(j->options, "--warm-announces");
+    if (json_is_false(announces))
+        tree_remove(tree_get(j->container, "env"), ANNOUNCES_VARIABLE);
+    if (json_is_true(announces)) { /* an older image would reject the option */
+        size_t at = 0;
+        while (!tree_is(json_array_get(command, at), "", "--warm-announces"))
+            at++;
+        json_array_remove(command, at);
+        tree_put(j->container, "env", json_pack("{ss ss}", "name", ANNOUNCES_VARIABLE, "value", "yes"));
+    }
     tree_set(j->container, "command", command);
 
     add_variable(j->container, "POD_NAME", json_string("metadata.name"));

@@ -84,6 +84,7 @@ struct leasehold_group {
 
     struct rollout_group *rollout; /* NULL: the candidate has no revision, or the group has finished */
     bool lacks_proof;              /* it has a revision that is not proven; this stays valid when the group has finished */
+    bool awaits_program;           /* with --warm-announces: the program is not prepared yet */
 
     struct ignored_lock *ignored_lock; /* NULL: no kubeconfig of an application leads to another lock */
     struct other_locks *other_locks;   /* NULL: there are none */

@@ -11,6 +11,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/syscall.h>
@@ -25,11 +26,12 @@
 enum {
     KEEPER_PACKETS_MAX = 16, /* packets read from one socket in one turn of the loop */
     KEEPER_SIGNALS_MAX = 16,
+    KEEPER_TURN_LOOK_MS = 50, /* no event shows that CMD has read its turn */
     KEEPER_REAP_REST_MIN_NS = 500000,
     KEEPER_REAP_REST_MAX_NS = 5000000,
 };
 
-enum keeper_slot { KEEPER_CHILD = 0, KEEPER_CONTROL, KEEPER_LINK, KEEPER_PARENT, KEEPER_ALARM, KEEPER_EXEC, KEEPER_SLOTS };
+enum keeper_slot { KEEPER_CHILD = 0, KEEPER_CONTROL, KEEPER_LINK, KEEPER_PARENT, KEEPER_ALARM, KEEPER_EXEC, KEEPER_PREPARED, KEEPER_SLOTS };
 
 /* ---- events ---- */
 
@@ -320,6 +322,20 @@ static void read_exec(struct keeper *k)
     }
 }
 
+static void follow_warm_program(struct keeper *k, bool has_announced)
+{
+    int unread = 0;
+
+    if (k->awaits_announcement && has_announced) {
+        k->awaits_announcement = false;
+        keeper_send(k, SUPERVISOR_WORK_PREPARED, k->term, SUPERVISOR_OUTCOME_NONE);
+    }
+    if (k->awaits_read && (ioctl(k->turn_fd, FIONREAD, &unread) != 0 || unread <= 1)) { /* a parser may leave the newline */
+        k->awaits_read = false;
+        keeper_send(k, SUPERVISOR_TURN_READ, k->term, SUPERVISOR_OUTCOME_NONE);
+    }
+}
+
 /* Lets a thread continue that freeze_work() has stopped too late. */
 static void release_late(const struct keeper *k, pid_t thread, int signal)
 {
@@ -483,14 +499,16 @@ static void turn(struct keeper *k)
         [KEEPER_PARENT] = { .fd = k->parent_lost ? -1 : k->shared->reaper_pidfd, .events = POLLIN },
         [KEEPER_ALARM] = { .fd = k->alarm_fd, .events = POLLIN },
         [KEEPER_EXEC] = { .fd = k->exec_fd, .events = POLLIN },
+        [KEEPER_PREPARED] = { .fd = k->awaits_announcement ? k->environment.prepared_fds[0] : -1, .events = POLLIN },
     };
     uint64_t ticks;
 
     set_alarm(k);
-    if (poll(fds, KEEPER_SLOTS, -1) < 0)
+    if (poll(fds, KEEPER_SLOTS, k->awaits_read ? KEEPER_TURN_LOOK_MS : -1) < 0)
         return; /* EINTR, or a short lack of memory */
     if (fds[KEEPER_ALARM].revents != 0 && read(k->alarm_fd, &ticks, sizeof ticks) < 0)
         ticks = 0; /* the value is not used; reading only resets the descriptor */
+    follow_warm_program(k, fds[KEEPER_PREPARED].revents != 0);
     if (fds[KEEPER_PARENT].revents != 0)
         lose_parent(k);
     if (fds[KEEPER_LINK].revents != 0)

@@ -58,10 +58,11 @@ struct keeper {
     bool cleans;         /* the work is gone, and `cmd` is the command of --cleanup */
     bool cmd_alive;
     bool executed;
-    struct supervisor_message turn; /* a TURN that came while CMD was starting; it counts only for its term */
-    bool starts_outside;            /* CMD starts outside of its cgroup, since this kernel kills what starts inside */
-    bool lost;                      /* the work of this term ends because the lease was lost */
-    int wait_status;                /* of CMD, as from waitpid(2) */
+    bool awaits_announcement, awaits_read; /* with --warm: WORK_PREPARED and TURN_READ are still to be sent */
+    struct supervisor_message turn;        /* a TURN that came while CMD was starting; it counts only for its term */
+    bool starts_outside;                   /* CMD starts outside of its cgroup, since this kernel kills what starts inside */
+    bool lost;                             /* the work of this term ends because the lease was lost */
+    int wait_status;                       /* of CMD, as from waitpid(2) */
     enum supervisor_outcome outcome;
     enum supervisor_reason reason; /* from the elector's newest STOP or MUST_KILL */
     bool has_reported_kill;        /* LOG_EVENT_KILLED was sent for this term */

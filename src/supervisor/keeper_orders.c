@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <sys/wait.h>
@@ -221,6 +222,9 @@ static void begin_term(struct keeper *k, const struct supervisor_message *m)
     k->signalled_at = 0;
     k->start = k->shared->board->start = m->start;
     atomic_store(&k->shared->board->prepares, k->options->warm);
+    k->awaits_announcement = k->options->warm;
+    for (char stale[PIPE_BUF]; k->options->warm && read(k->environment.prepared_fds[0], stale, sizeof stale) > 0;)
+        ;
     atomic_store(&k->shared->board->cleans, false);
     k->latest_exec = m->kill_at_boot_ns - SUPERVISOR_KILL_LEAD_NS;
     if (m->latest_start_boot_ns > 0 && m->latest_start_boot_ns < k->latest_exec)
@@ -308,6 +312,7 @@ bool keeper_give_turn(struct keeper *k)
     int size = snprintf(line, sizeof line, "%" PRIu64 " %" PRId64 " %s\n", k->start.fencing_token, k->stop_at, k->start.group);
 
     spawn_publish(&k->environment, &k->start);
+    k->awaits_read = true;
     return write(k->turn_fd, line, (size_t)size) == size;
 }
 
@@ -388,6 +393,7 @@ static void end_program(struct keeper *k)
     fd_close(k->exec_fd);
     fd_close(k->turn_fd);
     k->exec_fd = k->turn_fd = -1;
+    k->awaits_announcement = k->awaits_read = false;
 }
 
 /* Starts the command of --cleanup in the place of CMD. The work has ended before kill_at, so the limit is over before the lease is. The

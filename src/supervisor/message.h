@@ -66,6 +66,8 @@ enum supervisor_message_kind {
     SUPERVISOR_TURN, /* term, kill_at, stop_at, latest_start, start: CMD runs already; let it begin the leader's work */
     /* To the elector. */
     SUPERVISOR_WORK_OUT_OF_REACH, /* term: the kernel refuses signals for a process of the work, and nothing else can kill it */
+    SUPERVISOR_WORK_PREPARED,     /* term: with --warm, CMD has announced that it waits for its turn */
+    SUPERVISOR_TURN_READ,         /* term: with --warm, CMD has read its turn */
     SUPERVISOR_MESSAGE_KINDS
 };
 

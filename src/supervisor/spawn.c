@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/dump.h"
@@ -16,9 +17,9 @@
 
 enum { SPAWN_VARIABLE_SIZE = 320, SPAWN_HIGH_FD = 10 };
 
-static const char *const names[SPAWN_VARIABLES] = { "LEASEHOLD_GROUP=",         "LEASEHOLD_IDENTITY=",         "LEASEHOLD_NAMESPACE=",
-                                                    "LEASEHOLD_FENCING_TOKEN=", "LEASEHOLD_LOCK_UID=",         "LEASEHOLD_SLOT=",
-                                                    "LEASEHOLD_TURN_FD=",       "LEASEHOLD_TURN_VARIABLES_FD=" };
+static const char *const names[SPAWN_VARIABLES] = { "LEASEHOLD_GROUP=",         "LEASEHOLD_IDENTITY=",          "LEASEHOLD_NAMESPACE=",
+                                                    "LEASEHOLD_FENCING_TOKEN=", "LEASEHOLD_LOCK_UID=",          "LEASEHOLD_SLOT=",
+                                                    "LEASEHOLD_TURN_FD=",       "LEASEHOLD_TURN_VARIABLES_FD=", "LEASEHOLD_PREPARED_FD=" };
 
 _Static_assert(SUPERVISOR_IDENTITY_MAX + 32 < SPAWN_VARIABLE_SIZE, "an identity does not fit");
 _Static_assert(SPAWN_VARIABLES *SPAWN_VARIABLE_SIZE < TURN_VARIABLES_MAX, "the variables of a term do not fit");
@@ -37,6 +38,14 @@ static bool is_replaced(const char *variable, const struct user *as)
     return false;
 }
 
+/* Moves the descriptor above the numbers that a shell script uses. */
+static int move_up(int fd)
+{
+    int high = fd < 0 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, SPAWN_HIGH_FD);
+    fd_close(fd);
+    return high;
+}
+
 int spawn_prepare(struct spawn_environment *environment, const struct supervisor_options *options)
 {
     size_t count = 0, arguments = 0;
@@ -49,11 +58,12 @@ int spawn_prepare(struct spawn_environment *environment, const struct supervisor
     environment->shell = calloc(arguments + 2, sizeof(char *));
     if (!environment->list || !environment->shell)
         return -1;
-    /* Above the numbers that a shell script uses. */
-    int fd = options->warm ? memfd_create("leasehold-turn", MFD_CLOEXEC) : -1;
-    environment->turn_fd = fd < 0 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, SPAWN_HIGH_FD);
-    fd_close(fd);
-    if (options->warm && environment->turn_fd < 0)
+    int prepared[2] = { -1, -1 };
+    bool has_pipe = options->warm && pipe2(prepared, O_CLOEXEC | O_NONBLOCK) == 0;
+    environment->turn_fd = has_pipe ? move_up(memfd_create("leasehold-turn", MFD_CLOEXEC)) : -1;
+    environment->prepared_fds[0] = prepared[0];
+    environment->prepared_fds[1] = move_up(prepared[1]);
+    if (options->warm && (environment->turn_fd < 0 || environment->prepared_fds[1] < 0))
         return -1;
     environment->count = 0;
     for (size_t i = 0; i < count; i++)
@@ -79,7 +89,7 @@ int spawn_prepare(struct spawn_environment *environment, const struct supervisor
 /* `turn_fd`: -1 without --warm. */
 static void fill(const struct spawn_environment *environment, const struct supervisor_start *start, int turn_fd)
 {
-    char token[32] = "", turn[16] = "", variables[16] = "";
+    char token[32] = "", turn[16] = "", variables[16] = "", prepared[16] = "";
     char **end = environment->list + environment->count;
 
     if (start->fencing_token)
@@ -87,9 +97,10 @@ static void fill(const struct spawn_environment *environment, const struct super
     if (turn_fd >= 0) {
         snprintf(turn, sizeof turn, "%d", turn_fd);
         snprintf(variables, sizeof variables, "%d", environment->turn_fd);
+        snprintf(prepared, sizeof prepared, "%d", environment->prepared_fds[1]);
     }
-    const char *values[SPAWN_VARIABLES] = { start->group, start->identity, start->namespace_name, token, start->lock_uid, start->slot,
-                                            turn,         variables };
+    const char *values[SPAWN_VARIABLES] = { start->group, start->identity, start->namespace_name, token, start->lock_uid, start->slot, turn,
+                                            variables,    prepared };
     for (size_t i = 0; i < SPAWN_VARIABLES; i++) {
         if (!values[i][0])
             continue;
@@ -159,6 +170,12 @@ static void __attribute__((noreturn)) run_child(const struct spawn *spawn, pid_t
     if (!options->allow_new_privs && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0)
         give_up(exec_fd, SPAWN_PRIVILEGES);
 
+    if (turn_fd >= 0) {
+        fcntl(spawn->environment->turn_fd, F_SETFD, 0);
+        fcntl(spawn->environment->prepared_fds[1], F_SETFD, 0);
+        fchmod(turn_fd, DEFFILEMODE); /* Java must open the pipes as /proc/self/fd/N, also as another user */
+        fchmod(spawn->environment->prepared_fds[1], DEFFILEMODE);
+    }
     fill(spawn->environment, spawn->start, turn_fd < 0 ? -1 : lower(turn_fd, exec_fd));
     terminal_lend(spawn->terminal, getpid()); /* SIGTTOU is still blocked here */
     if (options->as) {
@@ -166,8 +183,6 @@ static void __attribute__((noreturn)) run_child(const struct spawn *spawn, pid_t
             give_up(exec_fd, SPAWN_USER);
         die_with(keeper, exec_fd); /* the change of user has cleared the parent-death signal */
     }
-    if (turn_fd >= 0)
-        fcntl(spawn->environment->turn_fd, F_SETFD, 0);
     dump_allow();
     sigaction(SIGCHLD, &spawn->signals->child, NULL);
     sigaction(SIGPIPE, &spawn->signals->pipe, NULL);

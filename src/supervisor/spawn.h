@@ -31,7 +31,7 @@ struct spawn_report {
     int32_t error; /* errno */
 };
 
-enum { SPAWN_VARIABLES = 8 };
+enum { SPAWN_VARIABLES = 9 };
 
 /* The environment of CMD, allocated once: the variables of the reaper (see supervisor.h), with --run-as those of the user, and the
  * LEASEHOLD_* variables that are filled in at each start. */
@@ -41,6 +41,7 @@ struct spawn_environment {
     char *text[SPAWN_VARIABLES]; /* those without a value are left out of `list` */
     char **shell;                /* arguments for /bin/sh if CMD is a script without #!, see execvp(3) */
     int turn_fd;                 /* with --warm: a file in memory that CMD inherits, see spawn_publish(); else -1 */
+    int prepared_fds[2];         /* with --warm: a non-blocking pipe, into which CMD writes when it is prepared; else -1 */
 };
 
 struct spawn {

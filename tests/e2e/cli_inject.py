@@ -56,6 +56,7 @@ def test_this_machine_does_not_count():
     ("--kubernetes-events --label-pod role=leader", ["events verbs: create", "pods verbs: patch"]),
     ("--drain-timeout 1m --cleanup /in/the/pod", ["terminationGracePeriodSeconds: 72"]),
     ("--http :9000 -vv --warm", ["containerPort: 9000", " -vv ", " --warm "]),
+    ("--warm --warm-announces -- work --warm-announces", ['LEASEHOLD_WARM_ANNOUNCES value: "yes"', "-- work --warm-announces"]),
     ("--outlive 1h", ["--outlive-key-file=/.leasehold/outlive/key --outlive-address=:14040", "secretName: reports-outlive", "watch update ---"]),
     ("-- other 1", ['-- other "1" env']),
 ])
@@ -77,6 +78,9 @@ def test_a_second_pass_changes_only_what_is_given():
     first = inject("--warm", "--lease-duration=30s")
     assert inject("--replicas=3", text=first) == inject("--replicas=3", "--warm", "--lease-duration=30s")
     assert inject("--warm=no", "--image=new", text=first) == inject("--lease-duration=30s", "--image=new")
+    announcing = inject("--warm-announces", text=first)
+    assert "--warm-announces" not in announcing  # an older image would reject it
+    assert inject("--warm-announces=no", text=announcing) == first
     assert "different locks" in refusal("--lock-name=other", text=first)
     assert "Service" in refusal("--label-pod=c=d", text=inject("--label-pod=a=b"))
 

@@ -32,7 +32,7 @@ class Reference(Workers):
         plain, slot, warm = gets("run", "g", "--", "env"), gets("run", "s", "--slots=2", "--", "env"), gets("run", "w", "--warm", "--", "env")
         self.assertEqual(plain | slot | warm, self.listed("run", "Variables for CMD"))
         self.assertEqual(slot - plain, {"LEASEHOLD_SLOT"})
-        self.assertEqual(warm - plain, {"LEASEHOLD_TURN_FD", "LEASEHOLD_TURN_VARIABLES_FD"})
+        self.assertEqual(warm - plain, {"LEASEHOLD_TURN_FD", "LEASEHOLD_TURN_VARIABLES_FD", "LEASEHOLD_PREPARED_FD"})
         self.assertNotIn("LEASEHOLD_FENCING_TOKEN", warm)
         self.assertEqual(gets("run", "t", "--warm", "--", LEASEHOLD, "wait-turn", "--", "env"), plain)
         self.assertEqual(gets("dev", "--", "env"), self.listed("dev", "Variables for CMD"))

@@ -51,6 +51,20 @@ class Revisions(Workers):
         self.assertCountEqual(status["proven_revisions"], ["new", "old"])
         self.answers("old", "200 ok")
 
+    def test_the_proof_begins_when_the_program_has_read_its_turn(self) -> None:
+        script = f"until [ -e {self.folder}/loaded ]; do sleep 0.1; done; read turn <&$LEASEHOLD_TURN_FD; exec sleep 1000"
+        self.start("a", "--warm", "--revision", "a", "--healthy-after", "200ms", command=("sh", "-c", script))
+        wait_for(lambda: "it is the worker's turn" in self.log("a"), "the turn")
+        for _ in range(3):  # a proof comes with a renewal
+            self.await_renewal()
+        self.answers("a", "503 .* is on trial")
+        (self.folder / "loaded").touch()
+        self.answers("a", "200 ok")
+
+    def await_renewal(self) -> None:
+        last = self.lease("g")["spec"]["renewTime"]
+        wait_for(lambda: self.lease("g")["spec"]["renewTime"] != last, "a renewal")
+
     def test_a_restarted_container_knows_that_its_trial_has_failed(self) -> None:
         self.start_proven("old")
         flags = ("--revision", "bad", "--healthy-after", "1m")

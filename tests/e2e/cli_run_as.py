@@ -51,6 +51,12 @@ class RunAs(Workers):
             self.assertEqual(set(self.says(user.pw_name, "id -G")), expected, user.pw_name)
 
     @unittest.skipUnless(ROOT, "only root may change the user")
+    def test_a_warm_program_may_open_its_pipes_again(self) -> None:
+        """As Java must."""
+        script = "echo >/proc/self/fd/$LEASEHOLD_PREPARED_FD && head -n 1 /proc/self/fd/$LEASEHOLD_TURN_FD"
+        self.assertEqual(self.says("nobody", script, "--warm")[2], "g")
+
+    @unittest.skipUnless(ROOT, "only root may change the user")
     def test_the_worker_may_open_its_output_again(self) -> None:
         """As images do whose log files are links to /dev/stdout. What others write there, it may not read."""
         script = "echo one >>/dev/stdout; echo two >/dev/stderr; cat </dev/stdout"

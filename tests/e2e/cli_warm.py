@@ -1,19 +1,28 @@
 """`run --warm`: the program starts on standby and prepares itself, and works only after it has read its line."""
 from __future__ import annotations
 
+import contextlib
+import http.client
 import json
 import os
+import re
 import signal
 import subprocess
 import time
 
 import pytest
-from e2e.cli_world import LEASEHOLD, Workers
+from e2e.cli_world import LEASEHOLD, LONG_FOR_RESIGN, PATIENCE, Workers
 from support.process import name_of, tree_of, wait_for, whole_lines
 
 # Prepares itself, waits for its turn, and then stamps. The last line of the file says what it knows.
 PREPARES = '''echo prepared >>{folder}/{name}.said; token=$({leasehold} wait-turn) || exit 9
 echo "token $token" >>{folder}/{name}.said; unset LEASEHOLD_TURN_FD; exec {stamper} {folder}/{name}.stamps'''
+
+
+def readiness(port: str) -> int:
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", int(port), timeout=PATIENCE)) as connection:
+        connection.request("GET", "/readyz")
+        return connection.getresponse().status
 
 
 class Warm(Workers):
@@ -164,6 +173,22 @@ class Warm(Workers):
         wait_for(lambda: self.said("a"), "the work of a")
         self.assertRegex(self.said("a")[0], r"^works with \d+$")
         self.assertIsNone(good.poll())
+
+    def test_a_program_must_announce_itself_again_after_each_term(self) -> None:
+        """The first program announces itself twice. That must not count for the second one."""
+        script = ('while [ -e {folder}/loads ]; do echo loads >{folder}/{name}.said; sleep 0.1; done; touch {folder}/loads; '
+                  'echo >/proc/self/fd/$LEASEHOLD_PREPARED_FD; exec {leasehold} wait-turn -- {stamper} {folder}/{name}.stamps')
+        self.times = LONG_FOR_RESIGN  # or it would soon lead again
+        self.warm("a", "--warm-announces", "--http", "127.0.0.1:0", script=script)
+        self.works("a")
+        port = wait_for(lambda: re.search(r"serving on port (\d+)\D", (self.folder / "a.log").read_text()), "the port")[1]
+        wait_for(lambda: readiness(port) == 200, "a to be ready")
+        self.spawn(LEASEHOLD, "resign", "g", stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        wait_for(lambda: self.said("a") == ["loads"], "the second program")
+        time.sleep(0.3)
+        self.assertEqual(readiness(port), 503)
+        (self.folder / "loads").unlink()
+        wait_for(lambda: readiness(port) == 200, "the announcement")
 
     def test_wait_turn_alone(self) -> None:
         result = self.leasehold("wait-turn")

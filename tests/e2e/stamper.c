@@ -133,9 +133,11 @@ static struct settings parse(int argc, char **argv)
 /* With `run --warm`: reads the line by which the keeper allows to work. */
 static void await_turn(void)
 {
-    const char *text = getenv("LEASEHOLD_TURN_FD");
+    const char *text = getenv("LEASEHOLD_TURN_FD"), *prepared = getenv("LEASEHOLD_PREPARED_FD");
     char byte = '\0';
 
+    if (text && prepared && write((int)strtol(prepared, NULL, 10), "\n", 1) != 1)
+        fail("LEASEHOLD_PREPARED_FD");
     while (text && byte != '\n')
         if (read((int)strtol(text, NULL, 10), &byte, 1) != 1)
             fail("LEASEHOLD_TURN_FD");

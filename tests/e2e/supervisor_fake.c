@@ -230,6 +230,9 @@ static void on_message(struct elector *e, const struct supervisor_message *m)
         if (!e->working)
             e->done_at = now + e->settings->release_ns;
         break;
+    case SUPERVISOR_WORK_PREPARED:
+    case SUPERVISOR_TURN_READ:
+        break;
     default:
         _exit(97);
     }

@@ -3,7 +3,6 @@
  * A shell script may ignore our exit status, and then work on standby beside the leader. So if there can be no turn, we do not return to
  * such a program, but end it. */
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -37,22 +36,27 @@ static bool read_line(int fd, char line[LINE_SIZE])
     return false;
 }
 
-/* Returns the descriptor that the variable names, or -1 if it is not open. */
-static int descriptor_in(const char *variable)
+/* Returns the descriptor that the variable names, or -1 if it is not an open file of this type. */
+static int descriptor_in(const char *variable, mode_t type)
 {
+    struct stat file;
     char *end = NULL;
     const char *text = getenv(variable);
     long fd = text ? strtol(text, &end, 10) : -1;
-    return end && end != text && !*end && fd >= 0 && fd <= INT_MAX && fcntl((int)fd, F_GETFD) >= 0 ? (int)fd : -1;
+    bool is_number = end && end != text && !*end && fd >= 0 && fd <= INT_MAX;
+    return is_number && fstat((int)fd, &file) == 0 && (file.st_mode & S_IFMT) == type ? (int)fd : -1;
 }
 
-/* Waits for the line of the keeper, "TOKEN UNTIL GROUP", and writes the token. Returns false if the descriptor is another file, or if the
- * keeper has ended. */
+/* Announces that the program is prepared, waits for the line of the keeper, "TOKEN UNTIL GROUP", and writes the token. Returns false if the
+ * descriptor is another file, or if the keeper has ended. */
 static bool await_turn(char token[LINE_SIZE])
 {
-    struct stat file;
-    int fd = descriptor_in("LEASEHOLD_TURN_FD");
-    if (fd < 0 || fstat(fd, &file) != 0 || !S_ISFIFO(file.st_mode) || !read_line(fd, token))
+    int fd = descriptor_in("LEASEHOLD_TURN_FD", S_IFIFO), prepared = descriptor_in("LEASEHOLD_PREPARED_FD", S_IFIFO);
+    sighandler_t on_broken_pipe = signal(SIGPIPE, SIG_IGN); /* without a keeper, we must live to end the program */
+    if (fd >= 0 && prepared >= 0 && write(prepared, "\n", 1) == 1)
+        close(prepared);
+    signal(SIGPIPE, on_broken_pipe);
+    if (fd < 0 || !read_line(fd, token))
         return false;
     size_t digits = strspn(token, "0123456789");
     bool good = digits > 0 && token[digits] == ' ';
@@ -67,12 +71,13 @@ static char **read_variables(const char *token)
 {
     enum { COUNT_MAX = 16 };
     static char text[TURN_VARIABLES_MAX], turn_fd[] = "LEASEHOLD_TURN_FD", variables_fd[] = "LEASEHOLD_TURN_VARIABLES_FD";
+    static char prepared_fd[] = "LEASEHOLD_PREPARED_FD";
     static const char token_name[] = "LEASEHOLD_FENCING_TOKEN=";
-    char *changes[COUNT_MAX + 1] = { turn_fd, variables_fd };
+    char *changes[COUNT_MAX + 1] = { turn_fd, variables_fd, prepared_fd };
     bool good = false;
-    int fd = descriptor_in(variables_fd);
+    int fd = descriptor_in(variables_fd, S_IFREG);
     ssize_t size = fd < 0 ? -1 : pread(fd, text, sizeof text - 1, 0);
-    size_t count = 2;
+    size_t count = 3;
     for (char *at = text; size > 0 && at < text + size && count < COUNT_MAX; at += strlen(at) + 1) {
         changes[count++] = at;
         good = good || (strncmp(at, token_name, strlen(token_name)) == 0 && strcmp(at + strlen(token_name), token) == 0);
@@ -124,7 +129,7 @@ int cli_wait_turn(struct arguments *a)
     const char *first = a->words_count > 1 ? a->words[1] : NULL;
     if (first && strcmp(first, "--help") == 0) {
         printf("Usage: %s wait-turn [-- CMD [ARGUMENTS]]\n\n"
-               "Wait until the candidate that has started this program with `run --warm` leads.\n"
+               "Tell `run --warm` that this program is prepared, and wait until its candidate leads.\n"
                "Then execute CMD with the variables that `run` sets, or without CMD print the\n"
                "fencing token. If there can be no turn, end this program.\n",
                program_name);

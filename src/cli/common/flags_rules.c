@@ -19,6 +19,7 @@ const struct rule flags_rules[] = {
     { "run", "--rerun, --force, --skipped-status", RULE_NEEDS, "--once-every", NULL },
     { "run", "--outlive", RULE_IDLE_WITH, "a job without --rerun", "it has no standbys that stay, so it keeps the short lease" },
     { "run", "--pause-limit", RULE_IDLE_WITHOUT, "--on-outage=pause", NULL },
+    { "run", "--warm-announces", RULE_IDLE_WITHOUT, "--warm", NULL },
     { "run", "--cleanup-timeout", RULE_IDLE_WITHOUT, "--cleanup", NULL },
     { "run", "--healthy-after", RULE_IDLE_WITHOUT, "--revision", NULL },
     { "run", "--check-as", RULE_IDLE_WITHOUT, "--check", NULL },

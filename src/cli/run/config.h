@@ -30,6 +30,7 @@ enum {
     FLAG_ON_OUTAGE,
     FLAG_PAUSE_LIMIT,
     FLAG_WARM,
+    FLAG_WARM_ANNOUNCES,
     FLAG_CHECK,
     FLAG_CHECK_AS,
     FLAG_CHECK_INTERVAL,
@@ -66,6 +67,7 @@ struct run_config {
 
     struct supervisor_options supervisor; /* without `path`, `as`, `cleanup` and the functions */
     const char *run_as, *cleanup;
+    bool announces; /* --warm-announces */
 
     const char *check, *check_as;
     struct health health; /* when --check reports that the worker hangs */

@@ -61,6 +61,8 @@ struct elector {
     bool passes_check;       /* the last --check of the present worker has succeeded, or there is no --check */
     bool hangs;              /* --check has failed too often, and the worker has not ended yet */
     bool is_held_back;       /* since then, the candidate does not campaign */
+    bool loads;              /* with --warm: CMD has neither announced that it is prepared, nor read its turn */
+    bool is_before_turn;     /* with --warm: CMD has not read its turn */
     bool withholds_label;
 
     struct rollout rollout; /* --revision */

@@ -25,6 +25,8 @@ const struct flag run_flags[FLAGS + 1] = {
     [FLAG_WARM] = { "warm", 0, NULL,
                     "warm standby: start CMD before this candidate leads, so that it can load its data; CMD must call `leasehold "
                     "wait-turn` before it works" },
+    [FLAG_WARM_ANNOUNCES] = { "warm-announces", 0, NULL,
+                              "CMD announces that it is prepared, as `wait-turn` does; trials, takeovers and /readyz wait for that" },
     [FLAG_CHECK] = { "check", 0, "COMMAND",
                      "health check of CMD: a shell command that runs regularly; while it keeps failing, CMD is stopped, and another "
                      "candidate can lead" },

@@ -79,7 +79,7 @@ static void preemption_look(leasehold_group *g, json_t *object, const struct rec
         return;
     if (election_state(&g->election) == ELECTION_LEADER)
         *o = (struct preemption){ 0 }; /* it leads again, so it owes no other leader peace */
-    bool may_take_over = election_state(&g->election) == ELECTION_CANDIDATE && rollout_allows_preemption(g);
+    bool may_take_over = election_state(&g->election) == ELECTION_CANDIDATE && !g->awaits_program && rollout_allows_preemption(g);
     uint64_t token = may_take_over ? outranked(g, record) : 0;
     int64_t now_ns = service_now(g->service).boot_ns;
     if (has_missed_renewal(g, record, now_ns) || token != o->token)

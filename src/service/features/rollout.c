@@ -154,7 +154,10 @@ bool rollout_is_ready(leasehold_group *g, bool by_worker, char message[MESSAGE_M
 {
     BUG_UNLESS(mutex_lock(g->mutex) == 0);
     bool is_ready = by_worker && g->rollout ? rollout_serves(rollout_of(g), service_now(g->service).boot_ns) : !g->lacks_proof;
-    if (!is_ready && !g->lacks_proof) {
+    if (g->awaits_program) {
+        is_ready = false;
+        snprintf(message, MESSAGE_MAX, "the worker has not announced that it is prepared, as `leasehold wait-turn` does");
+    } else if (!is_ready && !g->lacks_proof) {
         snprintf(message, MESSAGE_MAX, "the worker does not pass its startup or readiness probe");
     } else if (!is_ready && g->rollout) {
         struct survey s = survey_of(g);
@@ -247,7 +250,7 @@ static bool can_take_over(const leasehold_group *g)
     const struct record *record = &g->rollout->lock.record;
     bool another_leads = record_has_marked_holder(record) && strcmp(record->holder, g->identity) != 0;
     bool stands_by = election_state(&g->election) == ELECTION_CANDIDATE && another_leads;
-    return stands_by && record->mark.token && handover_would_lead(g);
+    return stands_by && record->mark.token && !g->awaits_program && handover_would_lead(g);
 }
 
 static void request_trial(leasehold_group *g, json_t *object)

@@ -14,7 +14,7 @@ extern const struct feature rollout_feature;
 bool rollout_allows_preemption(const leasehold_group *g);
 
 /* Returns true if the candidate has no revision, or a proven one. With `by_worker`, a leader with a revision is ready if its worker is.
- * Otherwise writes the reason. Any thread may call it, with any group of the service. */
+ * A program of --warm-announces must also be prepared. Otherwise writes the reason. Any thread may call it, with any group. */
 bool rollout_is_ready(leasehold_group *g, bool by_worker, char message[MESSAGE_MAX]);
 
 #endif

@@ -134,6 +134,8 @@ void rollout_see_worker(struct rollout *r, struct rollout_worker worker, int64_t
 {
     if (r->worker.passes && !worker.passes)
         r->unready_until_ns = now_ns + UNREADY_MIN_MS * NS_PER_MS;
+    if (r->worker.runs && r->worker.loads)
+        r->loading_ns = time_min(now_ns - r->term_began_ns, LEARNED_STARTUP_MAX_MS * NS_PER_MS);
     r->worker = worker;
     r->was_ready = worker.runs && (r->was_ready || worker.is_ready);
     follow(&r->started_since_ns, worker.has_started, now_ns);
@@ -156,6 +158,7 @@ void rollout_see_others(struct rollout *r, struct pod_others others, int64_t now
 void rollout_begin_term(struct rollout *r, int64_t now_ns)
 {
     r->term_began_ns = now_ns;
+    r->loading_ns = 0;
     r->have_others_failed = false;
 }
 
@@ -216,7 +219,7 @@ int64_t rollout_deadline_ns(const struct rollout *r)
         startup_ns = time_min(startup_ns, r->started_since_ns - r->term_began_ns + r->settings.after_startup_ns);
 
     int64_t learned_ns = time_min(INT64_C(2) * r->start_ms, LEARNED_STARTUP_MAX_MS) * NS_PER_MS;
-    return time_sum(time_max(startup_ns, learned_ns), r->settings.healthy_after_ns);
+    return time_sum(time_max(startup_ns, learned_ns), time_sum(r->loading_ns, r->settings.healthy_after_ns));
 }
 
 static bool is_late(const struct rollout *r, int64_t now_ns)

@@ -32,6 +32,7 @@ struct rollout_worker {
     bool has_started;  /* by its startup probe, if it has one */
     bool is_ready;     /* by its readiness probe */
     bool passes;       /* all probes, and --check */
+    bool loads;        /* with --warm: it is not known to be prepared for its turn */
     bool is_held_back; /* --check has failed, and keeps the candidate from campaigning */
 };
 
@@ -42,6 +43,7 @@ struct rollout {
 
     struct rollout_worker worker;
     int64_t term_began_ns;    /* of the last term, with any lock */
+    int64_t loading_ns;       /* how much of that term the worker has spent loading */
     int64_t started_since_ns; /* worker.has_started; 0: it is false */
     int64_t passes_since_ns;  /* worker.passes; 0: it is false */
     int64_t unready_until_ns; /* on trial, after worker.passes has become false */

@@ -1,11 +1,28 @@
 #include "service/features/run.h"
 
 #include "base/bug.h"
-#include "service_state/state.h"
+#include "service/group.h"
+
+enum { SILENT_SHARE = 8 }; /* a program that need not announce itself may be prepared, so it waits only this part of the retry period */
 
 void service_attach_run(leasehold_service *s, struct once_every *tick, struct rollout *rollout)
 {
     BUG_UNLESS(!s->groups);
     s->tick = tick;
     s->rollout = rollout;
+}
+
+void warm_set_loading(leasehold_group *g, bool loads, bool announces)
+{
+    BUG_UNLESS(mutex_lock(g->mutex) == 0);
+    struct election_settings settings = *election_settings(&g->election);
+    bool wait_ends = settings.loading_delay_ns && !loads;
+    settings.loading_delay_ns = loads ? settings.retry_period_ns / (announces ? 1 : SILENT_SHARE) : 0;
+    election_set_settings(&g->election, &settings);
+    g->awaits_program = loads && announces;
+    if (wait_ends && g->lock) {
+        timers_set(&g->service->timers, &g->timer, service_now(g->service).boot_ns);
+        group_post(g);
+    }
+    mutex_unlock(g->mutex);
 }

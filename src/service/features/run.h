@@ -28,6 +28,11 @@ void once_every_job_ended(leasehold_group *g, struct once_every *t, enum once_ev
 /* Reports the state of the worker. It is ignored if `g` has finished. */
 void rollout_set_worker(leasehold_group *g, struct rollout_worker worker);
 
+/* ---- --warm ---- */
+
+/* While the program loads, others go first at a free lock. If it `announces` the end of that, takeovers and readiness wait, too. */
+void warm_set_loading(leasehold_group *g, bool loads, bool announces);
+
 /* ---- --label-pod ---- */
 
 /* Keeps the label off the Pod although the group is led, or ends that. The deletion cost still follows the term. */

@@ -7,6 +7,7 @@ target_compile_options(module_run PRIVATE -O1) # it runs at each step
 leasehold_unit_test(run lives LONG)
 leasehold_unit_test(run seeds LONG)
 leasehold_unit_test(run stories)
+leasehold_unit_test(run warm)
 if(LEASEHOLD_ALL_TESTS AND NOT LEASEHOLD_SANITIZE)
   add_test(NAME unit/run/seeds_long COMMAND test_run_seeds 3000 1000)
   set_tests_properties(unit/run/seeds_long PROPERTIES LABELS unit)

@@ -92,7 +92,7 @@ static void trace_message(struct copy *c, const struct supervisor_message *m)
         trace(c, m->stop == SUPERVISOR_STOP_LOSS ? "STOP" : "DRAIN");
     else if (m->kind == SUPERVISOR_WORK_STOPPED)
         trace(c, outcomes[m->outcome]);
-    else if (m->kind != SUPERVISOR_DEADLINE)
+    else if (kinds[m->kind])
         trace(c, kinds[m->kind]);
 }
 

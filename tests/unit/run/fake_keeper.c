@@ -124,6 +124,7 @@ static void fork_cmd(struct fake_keeper *k, const struct supervisor_message *m)
     k->wait_status = 0;
     k->executed = k->lost = k->has_result = k->has_reported_refusal = k->cleans = false;
     k->had_turn = k->was_frozen = k->is_survivor = k->has_reported_exit = false;
+    k->has_announced = k->has_read_turn = false;
     k->process = (struct fake_process){
         .exists = true, .is_alive = true, .exec_ns = after_ms(k, k->program->exec_ms), .exit_ns = INT64_MAX, .end_ns = INT64_MAX
     };
@@ -395,6 +396,23 @@ static void execute(struct fake_keeper *k)
         on_turn(k, &k->turn);
 }
 
+static void follow_warm_program(struct fake_keeper *k)
+{
+    const struct program *program = k->program;
+    bool runs = k->process.is_alive && k->process.is_executed && !k->process.is_frozen && !k->cleans;
+    if (!k->options->warm || !runs || k->now_ns < k->process.exec_ns + program->load_ms * NS_PER_MS)
+        return;
+
+    if (!k->has_announced && !program->is_silent) {
+        k->has_announced = true;
+        send(k, SUPERVISOR_WORK_PREPARED, k->term, 0);
+    }
+    if (k->had_turn && !k->has_read_turn && !program->ignores_turn) {
+        k->has_read_turn = true;
+        send(k, SUPERVISOR_TURN_READ, k->term, 0);
+    }
+}
+
 static void reap(struct fake_keeper *k)
 {
     const struct fake_process *p = &k->process;
@@ -422,6 +440,7 @@ void fake_keeper_turn(struct fake_keeper *k)
     fake_keeper_advance(k, k->now_ns);
     if (k->process.is_alive && !k->process.is_executed && k->now_ns >= k->process.exec_ns)
         execute(k);
+    follow_warm_program(k);
     if (k->process.exists)
         reap(k);
 }
@@ -449,6 +468,11 @@ bool fake_keeper_needs_lease(const struct fake_keeper *k)
 bool fake_keeper_works(const struct fake_keeper *k)
 {
     return fake_keeper_needs_lease(k) && !k->cleans;
+}
+
+bool fake_keeper_serves(const struct fake_keeper *k)
+{
+    return fake_keeper_works(k) && (k->has_read_turn || !k->options->warm);
 }
 
 int fake_keeper_exit_code(const struct fake_keeper *k)

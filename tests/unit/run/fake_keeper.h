@@ -9,6 +9,7 @@
 /* How CMD behaves. A test may change it at any time. All zero: it starts and stops at once, and is healthy. */
 struct program {
     int exec_ms;        /* from the fork to the exec */
+    int load_ms;        /* with --warm: from the exec until it waits for its turn */
     int ready_ms;       /* from the beginning of its work until it passes the startup and readiness probes */
     int stop_ms;        /* from the stop signal to its end */
     int descendants_ms; /* so long its descendants outlive it, unless they are killed */
@@ -16,6 +17,8 @@ struct program {
     bool exits;         /* by itself, with `status`, when it has worked for `work_ms` */
     int work_ms, status;
     bool is_never_ready, fails_readiness, fails_liveness, fails_check;
+    bool is_silent;    /* with --warm: it does not announce that it is prepared */
+    bool ignores_turn; /* with --warm: it does not read its turn */
     bool cannot_freeze;
     bool is_out_of_reach; /* signals have no effect as long as this is set */
 };
@@ -52,6 +55,7 @@ struct fake_keeper {
     int cleanups;    /* how often the command of --cleanup has begun */
     bool had_turn;   /* this CMD is the leader's, and not one that prepares itself */
     bool was_frozen; /* it has ended in a pause, so that its lease may be over */
+    bool has_announced, has_read_turn;
     bool is_survivor, has_reported_exit;
     int64_t kill_timer_ns; /* when the kernel kills the keeper; INT64_MAX: never */
 
@@ -85,6 +89,9 @@ void fake_keeper_ask(struct fake_keeper *k);
 
 /* True while CMD or a descendant does the leader's work. */
 bool fake_keeper_works(const struct fake_keeper *k);
+
+/* The same, but with --warm only when CMD has read its turn. */
+bool fake_keeper_serves(const struct fake_keeper *k);
 
 /* True while the lease must be held: also for the command of --cleanup. */
 bool fake_keeper_needs_lease(const struct fake_keeper *k);

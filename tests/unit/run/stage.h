@@ -88,7 +88,8 @@ struct stage {
 #define STAGE_EXPECT(s, condition) stage_expect(s, condition, #condition, __LINE__)
 void stage_expect(const struct stage *s, bool holds, const char *text, int line);
 
-/* Expects these messages since the last call. Those of the elector are in capitals, without DEADLINE. A WORK_STOPPED is its outcome. */
+/* Expects these messages since the last call, without DEADLINE, WORK_PREPARED and TURN_READ. Those of the elector are in capitals. A
+ * WORK_STOPPED is its outcome. */
 #define EXPECT_TRACE(c, words) copy_expect_trace(c, words, __LINE__)
 void copy_expect_trace(struct copy *c, const char *words, int line);
 

@@ -40,6 +40,7 @@ static const char *const samples[] = {
     "--on-outage pause",
     "--pause-limit 5s --on-outage pause",
     "--warm",
+    "--warm-announces --warm",
     CHECK,
     "--check-as nobody " CHECK,
     "--check-interval 1s " CHECK,
@@ -314,7 +315,7 @@ static int healthy_workers(void)
     int count = 0;
     for (const struct copy *c = life.stage.copies; c < life.stage.copies + COPIES; c++) {
         bool stays = c->runs && c->keeper.state == KEEPER_RUNNING && c->elector.lease_set.urgency == LEASE_SET_NOT_AT_ALL;
-        count += stays && fake_keeper_works(&c->keeper) && vitals_pass(&c->elector.vitals) && !c->elector.withholds_label;
+        count += stays && fake_keeper_serves(&c->keeper) && vitals_pass(&c->elector.vitals) && !c->elector.withholds_label;
     }
     return count;
 }
@@ -394,6 +395,10 @@ static void live(unsigned seed)
         s->copies[i].machine = 1 + (uint64_t)i;
         s->copies[i].program =
             (struct program){ .exits = life.is_job, .work_ms = stage_random(s, 15 * S), .ready_ms = stage_random(s, 3 * S) };
+        if (strstr(life.words, "--warm")) {
+            s->copies[i].program.load_ms = stage_random(s, 12 * S);
+            s->copies[i].program.is_silent = !strstr(life.words, "--warm-announces") && stage_random(s, 2);
+        }
     }
     for (int i = 0; i < FAULTS_AT_ONCE; i++)
         life.faults[i].copy = s->copies;

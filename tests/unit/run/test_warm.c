@@ -1,0 +1,296 @@
+/* `run --warm` with programs that load for 20 s, in virtual time (stage.h). The retry period is 2 s, and --healthy-after 5 s. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+#include "service/features/rollout.h"
+#include "stage.h"
+
+enum { S = 1000, AT_ONCE_MS = 2 * STAGE_STEP_MS, LOAD_MS = 20 * S, RETRY_MS = 2 * S, HEALTHY_MS = 5 * S, TRIAL_MS = 15 * S };
+enum { REPLICAS = 3 };
+
+#define EXPECT(condition) STAGE_EXPECT(&stage, condition)
+#define WARM "g --warm"
+#define ANNOUNCES "g --warm --warm-announces"
+
+static struct stage stage;
+static struct copy *const a = &stage.copies[0], *const b = &stage.copies[1], *const c = &stage.copies[2], *const d = &stage.copies[3];
+static int idle_ms; /* the time without work, since the first leader began */
+
+static int open_stage(void **state)
+{
+    (void)state;
+    stage = (struct stage){ .seed = 0 };
+    stage_open(&stage);
+    return 0;
+}
+
+static int close_stage(void **state)
+{
+    (void)state;
+    stage_close(&stage);
+    return 0;
+}
+
+static bool serves(const struct copy *copy)
+{
+    return copy->runs && fake_keeper_serves(&copy->keeper);
+}
+
+static bool leads(const struct copy *copy)
+{
+    return copy->runs && copy->keeper.had_turn && copy->keeper.process.is_alive;
+}
+
+static bool is_ready(const struct copy *copy)
+{
+    char why[MESSAGE_MAX];
+    return rollout_is_ready(copy->elector.elections[0], false, why);
+}
+
+static bool is_proven(const struct copy *copy)
+{
+    return copy->elector.rollout.is_proven;
+}
+
+static void pass(int ms)
+{
+    for (; ms > 0; ms -= STAGE_STEP_MS) {
+        stage_run(&stage, STAGE_STEP_MS);
+        bool is_served = false;
+        for (const struct copy *copy = a; copy < a + STAGE_COPIES_MAX; copy++)
+            is_served = is_served || serves(copy);
+        idle_ms += is_served ? 0 : STAGE_STEP_MS;
+    }
+}
+
+static void await(bool (*holds)(const struct copy *), const struct copy *copy, int limit_ms)
+{
+    for (int ms = 0; ms < limit_ms && !holds(copy); ms += STAGE_STEP_MS)
+        pass(STAGE_STEP_MS);
+    EXPECT(holds(copy));
+}
+
+static void start(struct copy *copy, const char *words)
+{
+    copy->program.load_ms = LOAD_MS;
+    copy_start(&stage, copy, (char[]){ (char)('a' + (copy - a)), '\0' }, words);
+    pass(S);
+}
+
+/* Returns when a works, and has proven its revision if it has one. */
+static void lead(const char *words)
+{
+    start(a, words);
+    await(serves, a, LOAD_MS);
+    await(is_ready, a, TRIAL_MS);
+    idle_ms = 0;
+}
+
+/* ---- a free lock ---- */
+
+/* The stage gives the copies their turns in order, so b and c would be faster than d. */
+static void hand_over_beside_loading_standbys(const char *words)
+{
+    lead(words);
+    start(d, words);
+    pass(LOAD_MS);
+    start(b, words);
+    start(c, words);
+    copy_terminate(a);
+    pass(LOAD_MS);
+    EXPECT(serves(d) && idle_ms <= AT_ONCE_MS);
+}
+
+static void a_prepared_standby_goes_first(void **state)
+{
+    (void)state;
+    hand_over_beside_loading_standbys(ANNOUNCES);
+}
+
+static void it_goes_first_without_the_option(void **state)
+{
+    (void)state;
+    hand_over_beside_loading_standbys(WARM);
+}
+
+static void it_goes_first_at_a_slot(void **state)
+{
+    (void)state;
+    hand_over_beside_loading_standbys(ANNOUNCES " --slots 1");
+}
+
+static void it_goes_before_a_higher_priority(void **state)
+{
+    (void)state;
+    lead(ANNOUNCES " --priority 2");
+    start(c, ANNOUNCES);
+    pass(LOAD_MS);
+    start(b, ANNOUNCES " --priority 2");
+    copy_terminate(a);
+    await(serves, c, RETRY_MS);
+}
+
+static void a_former_leader_loads_again(void **state)
+{
+    (void)state;
+    lead(ANNOUNCES);
+    start(b, ANNOUNCES);
+    start(c, ANNOUNCES);
+    pass(LOAD_MS);
+    leasehold_group_resign(a->elector.leading, 1);
+    pass(10 * S);
+    EXPECT(serves(b) && !is_ready(a));
+    copy_terminate(b);
+    pass(LOAD_MS);
+    EXPECT(serves(c) && idle_ms <= 2 * AT_ONCE_MS);
+}
+
+static void a_loading_standby_waits_for_a_retry_period_at_most(void **state)
+{
+    (void)state;
+    lead(ANNOUNCES);
+    start(b, ANNOUNCES);
+    copy_terminate(a);
+    await(leads, b, RETRY_MS + AT_ONCE_MS);
+}
+
+static void the_wait_ends_with_the_announcement(void **state)
+{
+    (void)state;
+    lead(ANNOUNCES);
+    start(b, ANNOUNCES);
+    pass(LOAD_MS - S - S / 2);
+    copy_terminate(a);
+    await(serves, b, S / 2 + 2 * AT_ONCE_MS);
+}
+
+static void a_program_that_only_reads_follows_soon(void **state)
+{
+    (void)state;
+    a->program.is_silent = b->program.is_silent = true;
+    lead(WARM);
+    start(b, WARM);
+    pass(LOAD_MS);
+    EXPECT(is_ready(b));
+    copy_terminate(a);
+    await(serves, b, RETRY_MS / 8 + AT_ONCE_MS);
+}
+
+/* ---- takeovers ---- */
+
+static void a_higher_priority_takes_over_when_it_is_prepared(void **state)
+{
+    (void)state;
+    lead(ANNOUNCES);
+    start(b, ANNOUNCES " --priority 1");
+    b->program.load_ms = 3 * LOAD_MS;
+    await(serves, b, 5 * LOAD_MS);
+    EXPECT(idle_ms <= AT_ONCE_MS);
+}
+
+/* As a Deployment with maxSurge 1 and maxUnavailable 0. */
+static void roll_out(const char *old_words, const char *new_words)
+{
+    lead(old_words);
+    for (int i = 1; i < REPLICAS; i++)
+        start(a + i, old_words);
+    pass(LOAD_MS);
+
+    for (int i = 0; i < REPLICAS; i++) {
+        start(a + REPLICAS + i, new_words);
+        await(is_ready, a + REPLICAS + i, LOAD_MS + TRIAL_MS);
+        copy_terminate(a + i);
+    }
+    pass(LOAD_MS);
+    printf("without work in the rollout: %d ms\n", idle_ms);
+    EXPECT(idle_ms <= S / 2);
+}
+
+static void a_rollout_with_revisions_has_no_gap(void **state)
+{
+    (void)state;
+    roll_out(ANNOUNCES " --revision old", ANNOUNCES " --revision new");
+}
+
+static void a_rollout_without_revisions_has_no_gap(void **state)
+{
+    (void)state;
+    roll_out(ANNOUNCES, ANNOUNCES);
+}
+
+static void a_program_that_never_loads_gets_no_trial(void **state)
+{
+    (void)state;
+    lead(ANNOUNCES " --revision old");
+    start(b, ANNOUNCES " --revision new");
+    b->program.load_ms = 10 * LOAD_MS;
+    pass(5 * LOAD_MS);
+    EXPECT(serves(a) && idle_ms == 0 && !is_ready(b));
+}
+
+/* ---- proofs ---- */
+
+/* The old revision is prepared again before the new one has loaded, and would end an overdue trial. */
+static void the_proof_of_a_program_that_only_reads_begins_when_it_has_read(void **state)
+{
+    (void)state;
+    a->program.is_silent = b->program.is_silent = true;
+    lead(WARM " --revision old");
+    start(b, WARM " --revision new");
+    b->program.load_ms = 3 * LOAD_MS;
+    await(serves, b, 3 * LOAD_MS);
+    pass(HEALTHY_MS - S);
+    EXPECT(!is_proven(b));
+    await(is_proven, b, HEALTHY_MS);
+    EXPECT(b->keeper.starts == 1);
+}
+
+static void the_time_to_load_in_a_trial_has_a_limit(void **state)
+{
+    (void)state;
+    lead(WARM " --revision old");
+    b->program.is_silent = b->program.ignores_turn = true;
+    start(b, WARM " --revision new");
+    await(leads, b, TRIAL_MS);
+    await(serves, a, 600 * S + 4 * TRIAL_MS);
+    EXPECT(!is_proven(b));
+}
+
+static void a_prepared_program_that_does_not_read_fails_its_trial(void **state)
+{
+    (void)state;
+    lead(ANNOUNCES " --revision old");
+    b->program.ignores_turn = true;
+    start(b, ANNOUNCES " --revision new");
+    await(leads, b, LOAD_MS + TRIAL_MS);
+    await(serves, a, 4 * TRIAL_MS);
+    EXPECT(!is_proven(b));
+}
+
+#define STORY(name) cmocka_unit_test_setup_teardown(name, open_stage, close_stage)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        STORY(a_prepared_standby_goes_first),
+        STORY(it_goes_first_without_the_option),
+        STORY(it_goes_first_at_a_slot),
+        STORY(it_goes_before_a_higher_priority),
+        STORY(a_former_leader_loads_again),
+        STORY(a_loading_standby_waits_for_a_retry_period_at_most),
+        STORY(the_wait_ends_with_the_announcement),
+        STORY(a_program_that_only_reads_follows_soon),
+        STORY(a_higher_priority_takes_over_when_it_is_prepared),
+        STORY(a_rollout_with_revisions_has_no_gap),
+        STORY(a_rollout_without_revisions_has_no_gap),
+        STORY(a_program_that_never_loads_gets_no_trial),
+        STORY(the_proof_of_a_program_that_only_reads_begins_when_it_has_read),
+        STORY(the_time_to_load_in_a_trial_has_a_limit),
+        STORY(a_prepared_program_that_does_not_read_fails_its_trial),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
