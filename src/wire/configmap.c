@@ -229,7 +229,7 @@ static bool configmap_group_is_good(const char *group, char *message, size_t siz
     if (length > 0 && length <= most && bad == length)
         return true;
     if (bad < length) /* the rest of the name may not be printable */
-        snprintf(message, size, "the name of a group has the character '%c' after \"%.*s\": use letters, digits, '-', '.' and '_'",
+        snprintf(message, size, "group has '%c' after \"%.*s\", but a key of a ConfigMap has only letters, digits, '-', '.' and '_'",
                  group[bad] >= ' ' && group[bad] <= '~' ? group[bad] : '?', bad < 80 ? (int)bad : 80, group);
     else
         snprintf(message, size, "group %.80s%s has %zu bytes, but a key of a ConfigMap leaves room for 1 to %zu: give it another name",

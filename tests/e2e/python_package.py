@@ -266,6 +266,8 @@ class Threads(Package):
         rejects(-2, "NUL", leasehold.Service, namespace="a\0b")
         with leasehold.Service(**self.options()) as service:
             rejects(-2, "Not A Name", service.campaign, "Not A Name")
+            rejects(-2, "order_Import", service.campaign, "order_Import")
+            assert service.campaign("order_Import", lock="configmap", renew_interval="1s", retry_period="1s").name == "order_Import"
             rejects(-4, "20000ms|20 ?s", service.campaign, "late", lease_duration="4s", renew_deadline="20s")
             group = service.campaign("good")
             rejects(-5, "good", service.campaign, "good")

@@ -604,9 +604,9 @@ static void bad_input_is_refused_with_a_sentence(void **state)
     assert_int_equal(leasehold_cluster_new(NULL, o), LEASEHOLD_ERR_ARGUMENT);
     assert_int_equal(leasehold_cluster_new(&c, o), 0);
     leasehold_options_unref(o);
-    assert_int_equal(leasehold_cluster_view(c, "Bad_Name", &v), LEASEHOLD_ERR_ARGUMENT);
+    assert_int_equal(leasehold_cluster_view(c, "Bad Name", &v), LEASEHOLD_ERR_ARGUMENT);
     assert_int_equal(leasehold_cluster_error(c, sentence, sizeof sentence), 0);
-    assert_non_null(strstr(sentence, "Bad_Name"));
+    assert_non_null(strstr(sentence, "\"Bad\""));
     assert_int_equal(leasehold_cluster_view(c, "g", NULL), LEASEHOLD_ERR_ARGUMENT);
     assert_int_equal(leasehold_cluster_view(c, NULL, &v), LEASEHOLD_ERR_ARGUMENT);
     assert_null(v);
