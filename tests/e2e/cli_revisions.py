@@ -57,7 +57,7 @@ class Revisions(Workers):
         wait_for(lambda: "it is the worker's turn" in self.log("a"), "the turn")
         for _ in range(3):  # a proof comes with a renewal
             self.await_renewal()
-        self.answers("a", "503 .* is on trial")
+        self.assertRegex(self.get("a", "/readyz"), "^503 .* is on trial")
         (self.folder / "loaded").touch()
         self.answers("a", "200 ok")
 
