@@ -138,6 +138,7 @@ soak: build
 peers: deps-interop
 	@tests/interop/build-server.sh
 	@tests/interop/build-camel.sh >/dev/null
+	@tests/python tests/interop/camel_shop.py
 	@tests/interop/build-prometheus.sh >/dev/null
 
 # The files are listed in all.py; ONLY=stages,rights for some of them.
@@ -157,6 +158,7 @@ node-loss: node-tools
 node-tools: deps-node static build
 	@tests/interop/build-server.sh etcd kube-apiserver kubectl >/dev/null
 	@tests/interop/build-prometheus.sh >/dev/null
+	@tests/python tests/interop/camel_shop.py
 
 # The time without a worker in rollouts on such a node, beside client-go.
 node-handover: deps-node static build

@@ -52,6 +52,6 @@ set(documents ${CMAKE_INSTALL_DATADIR}/doc/libleasehold-dev)
 install(FILES ${PROJECT_SOURCE_DIR}/docs/library.md DESTINATION ${documents}/docs COMPONENT dev EXCLUDE_FROM_ALL)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs/reference DESTINATION ${documents}/docs COMPONENT dev EXCLUDE_FROM_ALL)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/examples DESTINATION ${documents} COMPONENT dev EXCLUDE_FROM_ALL
-  PATTERN CMakeLists.txt EXCLUDE PATTERN __pycache__ EXCLUDE)
+  PATTERN CMakeLists.txt EXCLUDE PATTERN __pycache__ EXCLUDE PATTERN target EXCLUDE)
 
 include(CPack)

@@ -11,7 +11,7 @@ from run import ROOT, fences_of
 
 NO_CODE = {"", "text", "yaml", "toml", "cmake", "properties"}
 CALL = re.compile(r"leasehold[_.:][\w:]+\(")  # is code, whatever its fence says
-BUILD_FILES = {"CMakeLists.txt", "Dockerfile", "go.mod"}
+BUILD_FILES = {"CMakeLists.txt", "Dockerfile", "go.mod", "pom.xml", "deployment.yaml"}
 # Shell lines that may decide by themselves when to work. The others are commands, or leave that to `leasehold run`.
 SHELL_PROGRAM = re.compile(r"\bdone\b|/leader\b|--status-file|leasehold (wait|status|watch|candidate|sidecar) .*(&&|\||; then)")
 
@@ -63,7 +63,7 @@ PLACES: dict[Callable[[str], list[str]], list[str]] = {
     in_rust: ["bindings/rust/*/src/**/*.rs"],
     in_python: ["bindings/python/src/**/*.py"],
     in_man_page: ["man/*"],
-    whole: ["examples/*", "examples/*/*", "bindings/rust/*/examples/*", "bindings/go/**/example*.go"],
+    whole: ["examples/*", "examples/*/*", "examples/camel/src/**/*.java", "bindings/rust/*/examples/*", "bindings/go/**/example*.go"],
 }
 
 

@@ -224,6 +224,10 @@ NOT_PLAYED = {
     "its work is a worker of `leasehold run`, which ends any worker before the release": {
         "docs/safety.md": ["Fencing-Token"], "examples/fencing/postgresql.sh": [""], "examples/fencing/s3.py": [""],
     },
+    "tests/interop/camel_example.py plays it under `leasehold run --warm`": {
+        "docs/camel.md": ["@Bean", "String waitTurn", "function waitTurn"],
+        **{f"examples/camel/src/main/java/example/{name}.java": [""] for name in ("LeaseholdClusterService", "Routes", "Shop")},
+    },
     "it is a part of a program that is played": {
         "examples/service-c/reports.c": [""], "examples/service-c/reports.h": [""], "examples/service-cpp/reports.hpp": [""],
     },

@@ -1,0 +1,10 @@
+# mvn package && docker build --build-arg LEASEHOLD=YOUR-REGISTRY/leasehold:0.1.0 -t shop:1.0 .
+ARG LEASEHOLD=leasehold:0.1.0
+FROM $LEASEHOLD AS leasehold
+
+FROM eclipse-temurin:17-jre
+COPY --from=leasehold /leasehold /usr/local/bin/leasehold
+COPY target/lib /app/lib
+COPY target/shop.jar /app/
+USER 65532:65532
+CMD ["leasehold", "run", "shop", "--warm", "--", "java", "-jar", "/app/shop.jar"]

@@ -1,0 +1,153 @@
+package example;
+
+import java.io.BufferedReader;
+import java.io.FileOutputStream;
+import java.io.FileReader;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+import org.apache.camel.cluster.CamelClusterMember;
+import org.apache.camel.cluster.CamelClusterView;
+import org.apache.camel.support.cluster.AbstractCamelClusterService;
+import org.apache.camel.support.cluster.AbstractCamelClusterView;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Camel's cluster service for a JVM that {@code leasehold run GROUP --warm} has started. Copy this file into your application.
+ *
+ * <p>The JVM leads all of Camel's groups from the moment at which Leasehold gives it its turn. It never loses leadership: Leasehold ends the
+ * JVM before another one can lead, and then starts a new one as a standby.
+ */
+public final class LeaseholdClusterService extends AbstractCamelClusterService<CamelClusterView> {
+    private static final Logger LOG = LoggerFactory.getLogger(LeaseholdClusterService.class);
+    private static final String TURN_FD = System.getenv("LEASEHOLD_TURN_FD");
+    private static final String PREPARED_FD = System.getenv("LEASEHOLD_PREPARED_FD");
+    private static final long POLL_MS = 20;
+
+    // Static, because the turn can be read only once, and a JVM can have several Camel contexts.
+    private static volatile String token;
+
+    private final List<View> views = new CopyOnWriteArrayList<>();
+    private final CamelClusterMember self = new Self();
+
+    public LeaseholdClusterService() {
+        super("leasehold");
+    }
+
+    /** Returns a number that is larger in each new term, or null on a standby. Any thread may call it. */
+    public static String fencingToken() {
+        return token;
+    }
+
+    @Override
+    protected CamelClusterView createView(String group) {
+        View view = new View(group);
+        views.add(view);
+        return view;
+    }
+
+    @Override
+    protected void doStart() throws Exception {
+        if (TURN_FD == null) {
+            throw new IllegalStateException("LEASEHOLD_TURN_FD is not set: start this program with `leasehold run GROUP --warm -- java ...`");
+        }
+        super.doStart();
+
+        Thread thread = new Thread(this::lead, "leasehold-turn");
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    private void lead() {
+        try {
+            if (awaitCamel()) {
+                awaitTurn();
+                views.forEach(View::notifyListeners);
+            }
+        } catch (IOException | InterruptedException | RuntimeException | Error failure) {
+            // Otherwise this Pod would hold the lock, and do no work.
+            LOG.error("Exiting, because this JVM cannot lead", failure);
+            System.exit(1);
+        }
+    }
+
+    /**
+     * Returns false if the service was stopped first. A StartupListener would be too early: it runs while the context is still starting, and
+     * ClusteredRoutePolicy ignores a leadership that begins at that moment.
+     */
+    private boolean awaitCamel() throws InterruptedException {
+        while (isRunAllowed() && !getCamelContext().isStarted()) {
+            Thread.sleep(POLL_MS);
+        }
+        return isRunAllowed();
+    }
+
+    /** Announces that this JVM is prepared, and blocks until it leads. */
+    private static synchronized void awaitTurn() throws IOException {
+        if (token != null) {
+            return;
+        }
+
+        if (PREPARED_FD != null) {
+            try (var prepared = new FileOutputStream("/proc/self/fd/" + PREPARED_FD)) {
+                prepared.write('\n');
+            }
+        }
+
+        LOG.info("Prepared to lead");
+        try (var turn = new BufferedReader(new FileReader("/proc/self/fd/" + TURN_FD))) {
+            String line = turn.readLine();
+            if (line == null || !line.matches("[0-9]+ [0-9]+ .+")) {
+                throw new IOException("LEASEHOLD_TURN_FD gave no turn: Leasehold has ended, or a start script has replaced descriptor " + TURN_FD);
+            }
+            token = line.substring(0, line.indexOf(' '));
+        }
+        LOG.info("Leading with fencing token {}", token);
+    }
+
+    private static final class Self implements CamelClusterMember {
+        @Override
+        public String getId() {
+            return System.getenv("LEASEHOLD_IDENTITY");
+        }
+
+        @Override
+        public boolean isLeader() {
+            return token != null;
+        }
+
+        @Override
+        public boolean isLocal() {
+            return true;
+        }
+    }
+
+    /** It knows only the local member, so it reports no leader on a standby. */
+    private final class View extends AbstractCamelClusterView {
+        View(String group) {
+            super(LeaseholdClusterService.this, group);
+        }
+
+        void notifyListeners() {
+            fireLeadershipChangedEvent(self);
+        }
+
+        @Override
+        public Optional<CamelClusterMember> getLeader() {
+            return self.isLeader() ? Optional.of(self) : Optional.empty();
+        }
+
+        @Override
+        public CamelClusterMember getLocalMember() {
+            return self;
+        }
+
+        @Override
+        public List<CamelClusterMember> getMembers() {
+            return List.of(self);
+        }
+    }
+}

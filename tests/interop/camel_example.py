@@ -1,0 +1,200 @@
+"""examples/camel with the real Camel 4, plain and under Spring Boot, and the few lines of docs/camel.md for Java and Node.js.
+
+The tests of one application share two candidates, since a JVM is slow to start. tests/node/camel.py has the rollout.
+"""
+from __future__ import annotations
+
+import contextlib
+import os
+import pathlib
+import re
+import signal
+import subprocess
+from collections.abc import Iterator
+
+import pytest
+from interop import camel_shop
+from interop.camel_shop import JAVAC, PATIENCE_S, QUICK_START, Shop, Stamp, answer_of
+from interop.realserver import REPOSITORY
+from interop.stages_world import boot_ns
+from support import LEASEHOLD
+from support.candidate import Candidate, run_command
+from support.overlap import overlapping, stretches_of
+from support.process import is_alive, wait_for
+from support.server import DevServer, free_port
+
+TIMES = ("--lease-duration=10s", "--renew-deadline=7s", "--retry-period=1s")
+ROUTES = {"master", "policy"}
+
+
+def flags(server: DevServer, port: int) -> tuple[object, ...]:
+    return "--kubeconfig", server.kubeconfig, "--warm", "--warm-announces", f"--http=127.0.0.1:{port}"
+
+
+def await_announcement(port: int) -> None:
+    """With --warm-announces, a standby is ready only after it."""
+    wait_for(lambda: answer_of(f"http://127.0.0.1:{port}/readyz"), "the program to announce itself", PATIENCE_S, 0.2)
+
+
+class Pair:
+    def __init__(self, folder: pathlib.Path, server: DevServer, application: list[object]) -> None:
+        self.folder, self.server, self.application = folder, server, application
+        self.shops: dict[str, Shop] = {}
+        self.ports: dict[str, int] = {}  # of Leasehold
+
+    def start(self, name: str) -> None:
+        self.ports[name] = free_port()
+        before = run_command(LEASEHOLD, "shop", name, self.folder, *flags(self.server, self.ports[name]), *TIMES, worker=())
+        self.shops[name] = Shop(name, self.folder, before, self.application)
+
+    def tell(self) -> str:
+        return "\n".join(shop.tell() for shop in self.shops.values())
+
+    def works(self, shop: Shop, since_ns: int) -> Stamp:
+        """Waits for all routes of the leader, and returns the last stamp."""
+        wait_for(lambda: {stamp.route for stamp in shop.work(since_ns)} == ROUTES, lambda: f"work of {shop}\n{self.tell()}", PATIENCE_S, 0.2)
+        return shop.work(since_ns)[-1]
+
+    def settled(self) -> tuple[Shop, Shop, Stamp]:
+        """Returns a leader that works, a prepared standby, and a stamp of the leader. Both serve."""
+        since_ns = boot_ns()
+
+        def found() -> tuple[Shop, Shop] | None:
+            a, b = self.shops.values()
+            return next(((one, other) for one, other in ((a, b), (b, a)) if one.work(since_ns) and other.is_prepared()), None)
+
+        leader, standby = wait_for(found, lambda: f"a leader and a standby\n{self.tell()}", PATIENCE_S, 0.2)
+        await_announcement(self.ports[standby.name])
+        for shop in leader, standby:
+            assert shop.serves() == f"Hello from {shop.name}"
+        return leader, standby, self.works(leader, since_ns)
+
+    def check_terms(self) -> None:
+        """Each JVM works in one term, no two at once, and with rising tokens."""
+        stamps = sorted(stamp for shop in self.shops.values() for stamp in shop.work())
+        assert not overlapping(stretches_of((stamp.at_ns, stamp.pid) for stamp in stamps)), self.tell()
+        terms = list(dict.fromkeys((int(stamp.token), stamp.pid) for stamp in stamps))
+        assert [token for token, _ in terms] == sorted({token for token, _ in terms})
+        assert len(terms) == len({pid for _, pid in terms})
+
+
+@pytest.fixture(scope="module", params=[camel_shop.plain, camel_shop.spring_boot], ids=lambda application: application.__name__)
+def shared_pair(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pair]:
+    folder, application = tmp_path_factory.mktemp("camel"), request.param()
+    with DevServer(LEASEHOLD, kubeconfig=folder / "kubeconfig") as server:
+        both = Pair(folder, server, application)
+        try:
+            both.start("a")
+            both.start("b")
+            yield both
+        finally:
+            for shop in both.shops.values():
+                shop.close()
+
+
+@pytest.fixture
+def pair(shared_pair: Pair) -> Iterator[Pair]:
+    yield shared_pair
+    shared_pair.check_terms()
+
+
+def test_a_route_reads_the_fencing_token(pair: Pair) -> None:
+    leader, _, stamp = pair.settled()
+    leader.sees("started_leading", fencing_token=stamp.token)
+    leader.says(f"Writing a report with token {stamp.token}", PATIENCE_S)
+
+
+def test_handover(pair: Pair) -> None:
+    leader, standby, _ = pair.settled()
+    since_ns = boot_ns()
+    leader.terminate()
+    leader.wait(PATIENCE_S)
+    pair.works(standby, since_ns)
+    assert re.search(r"Apache Camel .* shutdown in", leader.text()), "Camel did not shut down gracefully"
+    pair.start(leader.name)
+
+
+def test_kill(pair: Pair) -> None:
+    leader, standby, _ = pair.settled()
+    since_ns = boot_ns()
+    leader.crash()
+    pair.works(standby, since_ns)
+    pair.start(leader.name)
+
+
+def test_freeze(pair: Pair) -> None:
+    leader, standby, stamp = pair.settled()
+    since_ns = boot_ns()
+    leader.freeze()
+    try:
+        pair.works(standby, since_ns)
+    finally:
+        leader.thaw()
+    wait_for(lambda: not is_alive(stamp.pid), "the old leader's JVM to end", PATIENCE_S)
+
+
+def test_outage(pair: Pair) -> None:
+    """The leader's JVM ends, the standby serves on, and a new term begins afterwards."""
+    _, standby, before = pair.settled()
+    os.kill(pair.server.process.pid, signal.SIGSTOP)
+    try:
+        wait_for(lambda: not is_alive(before.pid), "the leader's JVM to end", PATIENCE_S)
+        assert standby.serves()
+        assert standby.is_prepared()
+    finally:
+        os.kill(pair.server.process.pid, signal.SIGCONT)
+    _, _, after = pair.settled()
+    assert int(after.token) > int(before.token)
+
+
+@pytest.mark.parametrize(("before", "message"), [
+    (("env",), "start this program with `leasehold run GROUP --warm"),
+    (("env", "LEASEHOLD_TURN_FD=0"), "LEASEHOLD_TURN_FD gave no turn"),  # at the end of the file
+], ids=["without_leasehold", "without_a_turn"])
+def test_the_application_exits_and_does_not_lead(tmp_path: pathlib.Path, before: tuple[str, ...], message: str) -> None:
+    with contextlib.closing(Shop("alone", tmp_path, before, camel_shop.plain())) as shop:
+        assert shop.wait(PATIENCE_S) != 0
+        assert message in shop.text()
+        assert not shop.work()
+
+
+# ---- the few lines of the manual ----
+
+def block_of_manual(language: str) -> str:
+    blocks = re.findall(rf"(?ms)^```{language}\n(.*?)^```", (REPOSITORY / "docs/camel.md").read_text())
+    return next(block for block in blocks if "waitTurn" in block)
+
+
+def java_program(folder: pathlib.Path) -> list[object]:
+    main = 'public static void main(String[] words) throws Exception { System.out.println("works with " + waitTurn()); Thread.sleep(3600000); }'
+    (folder / "Program.java").write_text(f"import java.io.*;\npublic class Program {{\n{block_of_manual('java')}{main}\n}}\n")
+    subprocess.run([*JAVAC, folder / "Program.java"], check=True)
+    return ["java", *QUICK_START, "-cp", folder, "Program"]
+
+
+def node_program(folder: pathlib.Path) -> list[object]:
+    main = 'setInterval(() => {}, 1000);\nconsole.log("works with", await waitTurn());\n'
+    (folder / "program.mjs").write_text(block_of_manual("js") + main)
+    return ["node", folder / "program.mjs"]
+
+
+@pytest.mark.parametrize("program", [java_program, node_program])
+def test_any_program_announces_itself_and_waits(tmp_path: pathlib.Path, program) -> None:
+    worker = program(tmp_path)
+    with DevServer(LEASEHOLD, kubeconfig=tmp_path / "kubeconfig") as server, contextlib.ExitStack() as ends:
+        def start(name: str) -> Candidate:
+            port = free_port()
+            candidate = Candidate(name, tmp_path, run_command(LEASEHOLD, "any", name, tmp_path, *flags(server, port), "--lease-duration=10m", worker=worker))
+            ends.callback(candidate.close)
+            await_announcement(port)
+            return candidate
+
+        def works(candidate: Candidate) -> None:
+            candidate.says(f"works with {candidate.sees('started_leading')['fencing_token']}\n", PATIENCE_S)
+
+        leader = start("leader")
+        works(leader)
+        standby = start("standby")
+        assert "works with" not in standby.text()
+        leader.terminate()
+        works(standby)

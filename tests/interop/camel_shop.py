@@ -1,0 +1,111 @@
+#!/usr/bin/env python3
+"""Builds examples/camel with the routes of camel-shop/, and starts it. For the tests, the node and the benchmark.
+
+As a program, it only builds. That needs a JDK and Maven, and the network for the first time.
+"""
+from __future__ import annotations
+
+import functools
+import http.client
+import os
+import pathlib
+import shutil
+import subprocess
+import time
+import urllib.request
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from interop.packages import made_of
+from interop.realserver import HERE, REPOSITORY
+from support.candidate import Candidate
+from support.process import wait_for, whole_lines
+from support.server import free_port
+
+EXAMPLE, ADDITIONS = REPOSITORY / "examples/camel", HERE / "camel-shop"
+QUICK_START = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xshare:auto")
+# The warnings that are off concern the jars of others.
+JAVAC = ("javac", *(f"-J{flag}" for flag in QUICK_START), "-Xlint:all,-classfile,-path", "-Werror", "-proc:none")
+PATIENCE_S = 240  # on a busy machine, a JVM can load for a minute
+
+
+def maven(folder: pathlib.Path, *words: str) -> None:
+    options = " ".join([*QUICK_START, os.environ.get("MAVEN_OPTS", "")])
+    subprocess.run(["mvn", "-q", "-B", *words], cwd=folder, env={**os.environ, "MAVEN_OPTS": options}, check=True)
+
+
+@functools.cache
+def built() -> pathlib.Path:
+    """The folder with shop.jar and lib/. Spring Boot's jars are in spring/."""
+    sources = sorted(path for path in (EXAMPLE / "src").rglob("*") if path.is_file())
+    with made_of(*sorted(ADDITIONS.iterdir()), EXAMPLE / "pom.xml", *sources) as (place, missing):
+        target = place / "target"
+        if missing:
+            shutil.copytree(EXAMPLE / "src", place / "src")
+            shutil.copy(EXAMPLE / "pom.xml", place)
+            maven(place, "package")
+            maven(ADDITIONS, "dependency:copy-dependencies", "-DincludeScope=runtime", f"-DoutputDirectory={target}/spring")
+            subprocess.run([*JAVAC, "-cp", f"{target}/classes:{target}/spring/*", "-d", target / "classes", *ADDITIONS.glob("*.java")], check=True)
+            subprocess.run(["jar", "--update", "--file", target / "shop.jar", "-C", target / "classes", "example/Stamping.class"], check=True)
+    return target
+
+
+def plain() -> list[object]:
+    return ["-jar", built() / "shop.jar"]
+
+
+def spring_boot() -> list[object]:
+    return ["-cp", f"{built()}/classes:{built()}/spring/*", "example.SpringShop"]
+
+
+def boot_offset_ns() -> int:
+    """Of the pairs of readings, the best is the one without a pause in between."""
+    return max(time.clock_gettime_ns(time.CLOCK_BOOTTIME) - time.monotonic_ns() for _ in range(5))
+
+
+def answer_of(url: str) -> str:
+    """The body of a successful answer, or nothing."""
+    try:
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url, timeout=10) as answer:
+            return str(answer.read().decode())
+    except (OSError, http.client.HTTPException):
+        return ""
+
+
+class Stamp(NamedTuple):
+    at_ns: int
+    pid: int
+    token: str
+    route: str
+
+
+class Shop(Candidate):
+    """`before java application`, with a port of its own on loopback."""
+
+    def __init__(self, name: str, folder: pathlib.Path, before: Iterable[object], application: Iterable[object]) -> None:
+        self.port = free_port()
+        listens = [f"-D{key}=127.0.0.1" for key in ("camel.server.host", "server.address")]
+        listens += [f"-D{key}={self.port}" for key in ("camel.server.port", "server.port")]
+        variables = {"STAMPS": str(folder / f"{name}.stamps"), "BOOT_OFFSET_NS": str(boot_offset_ns())}
+        command = [*before, "java", *QUICK_START, f"-Djava.io.tmpdir={folder}", *listens, *application]
+        super().__init__(name, folder, command, env={**os.environ, **variables}, stderr=subprocess.STDOUT)
+
+    def work(self, since_ns: int = 0) -> list[Stamp]:
+        stamps = (Stamp(int(at), int(pid), token, route) for at, pid, token, route in map(str.split, whole_lines(self.stamps_path)))
+        return [stamp for stamp in stamps if stamp.at_ns > since_ns]
+
+    def is_prepared(self) -> bool:
+        """Its newest JVM waits for its turn."""
+        newest = self.text().rpartition("started the worker")[2]
+        return "Prepared to lead" in newest and "Leading with" not in newest
+
+    def hello(self) -> str:
+        """The answer of the ordinary route, or nothing."""
+        return answer_of(f"http://127.0.0.1:{self.port}/hello")
+
+    def serves(self) -> str:
+        return wait_for(self.hello, lambda: f"an answer of\n{self.tell()}", PATIENCE_S, 0.3)
+
+
+if __name__ == "__main__":
+    built()
