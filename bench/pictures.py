@@ -30,6 +30,9 @@ TITLES = {
     "event_put_idle": "one PUT of the server, over a connection that was idle, in the run of these events",
     "warm": "planned handover to a worker that needs 1 s to load, on standby or at its turn",
     "start": "from the start of a process to its work",
+    "camel_handover_master": "Camel's master: route does no work after TERM",
+    "camel_handover_policy": "the same with ClusteredRoutePolicy",
+    "camel_freeze": "Camel's routes work in two JVMs after a freeze",
 }
 WIDTH, LEFT, RIGHT, ROW, TOP = 860, 190, 30, 46, 58
 COLOURS = ("#1f6f8b", "#c8553d", "#7a9e3a", "#6b5b95", "#b8860b")

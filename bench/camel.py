@@ -1,0 +1,168 @@
+#!/usr/bin/env python3
+"""The routes of examples/camel under Leasehold, beside the same routes under Camel's own elector: `make bench ONLY=camel`.
+
+    tests/python bench/camel.py --build build/release [--rounds 3] [--json FOLDER]
+
+Each side has two JVMs and its default times. Both sides play at once on one kube-apiserver. Times come from the stamps of the routes.
+There is no kubelet, so this script deletes the Pod of a JVM that has ended, and marks that of a frozen one as not ready. It does both at once.
+"""
+from __future__ import annotations
+
+import argparse
+import concurrent.futures
+import functools
+import pathlib
+import random
+import subprocess
+import tempfile
+import time
+
+import results
+from interop import camel_shop
+from interop.camel_shop import JAVAC, PATIENCE_S, Shop
+from interop.electors import PODS, class_path, create_pod
+from interop.realserver import NAMESPACE, RealServer
+from interop.stages_world import boot_ns
+from support.process import wait_for
+
+ROUTES = ("master", "policy")
+RETRY_S = 2.4  # a retry period with its jitter: a fault comes at any phase of it
+WATCH_S = 4  # after a freeze, the old leader must be quiet for so long
+
+
+class Side:
+    """Two candidates. Subclasses start them, and play the kubelet."""
+    kind = ""
+
+    def __init__(self, server: RealServer, folder: pathlib.Path, build: pathlib.Path) -> None:
+        self.server, self.folder, self.build = server, folder, build
+        self.shops: list[Shop] = []
+        self.values: dict[str, list[float]] = {}
+
+    def start(self, name: str) -> Shop:
+        raise NotImplementedError
+
+    def is_prepared(self, shop: Shop) -> bool:
+        raise NotImplementedError
+
+    def ended(self, shop: Shop) -> None:
+        pass
+
+    def set_ready(self, shop: Shop, ready: bool) -> None:
+        pass
+
+    def add(self) -> None:
+        self.shops.append(self.start(f"{self.kind}-{len(self.shops)}"))
+
+    def note(self, measure: str, duration_ns: int) -> None:
+        self.values.setdefault(measure, []).append(round(duration_ns / 1e6, 1))
+        print(f"{self.kind:10} {measure:22} {duration_ns / 1e6:8.0f} ms", flush=True)
+
+    def await_work(self, shop: Shop, since_ns: int) -> None:
+        wait_for(lambda: {stamp.route for stamp in shop.work(since_ns)} == set(ROUTES), shop.tell, PATIENCE_S, 0.5)
+
+    def settled(self) -> tuple[Shop, Shop]:
+        """The leader and its prepared standby."""
+        since_ns = boot_ns()
+        leader = wait_for(lambda: next((shop for shop in self.shops if shop.work(since_ns)), None), self.shops[-1].tell, PATIENCE_S, 0.5)
+        self.await_work(leader, since_ns)
+        if sum(shop.alive() for shop in self.shops) < 2:  # only now, so that one JVM leads both of Camel's groups
+            self.add()
+        standby = next(shop for shop in self.shops if shop.alive() and shop is not leader)
+        wait_for(lambda: self.is_prepared(standby), standby.tell, PATIENCE_S, 0.5)
+        time.sleep(1 + random.uniform(0, RETRY_S))
+        return leader, standby
+
+    def handover(self) -> None:
+        leader, standby = self.settled()
+        since_ns = boot_ns()
+        leader.terminate()
+        leader.wait(PATIENCE_S)
+        self.ended(leader)
+        self.await_work(standby, since_ns)
+        for route in ROUTES:
+            last_ns = max(stamp.at_ns for stamp in leader.work() if stamp.route == route)
+            first_ns = min(stamp.at_ns for stamp in standby.work(since_ns) if stamp.route == route)
+            self.note(f"camel_handover_{route}", first_ns - last_ns)
+
+    def freeze(self) -> None:
+        leader, standby = self.settled()
+        since_ns = boot_ns()
+        leader.freeze()
+        self.set_ready(leader, False)
+        self.await_work(standby, since_ns)
+
+        thawed_ns = boot_ns()
+        leader.thaw()
+        self.set_ready(leader, True)
+        time.sleep(WATCH_S)
+        wait_for(lambda: not leader.work(boot_ns() - WATCH_S * 10**9), "the old leader to stop", PATIENCE_S, 0.5)
+        self.note("camel_freeze", max((stamp.at_ns - thawed_ns for stamp in leader.work(thawed_ns)), default=0))
+
+    def play(self, rounds: int) -> None:
+        try:
+            self.add()
+            for _ in range(rounds):
+                self.handover()
+                self.freeze()
+        finally:
+            for shop in self.shops:
+                shop.close()
+
+
+class Leasehold(Side):
+    kind = "leasehold"
+
+    def start(self, name: str) -> Shop:
+        flags = "--kubeconfig", self.server.kubeconfig(), "--namespace", NAMESPACE, "--identity", name, "--warm"
+        return Shop(name, self.folder, [self.build / "leasehold", "run", "shop", *flags, "--"], camel_shop.plain())
+
+    def is_prepared(self, shop: Shop) -> bool:
+        return bool(shop.is_prepared())
+
+
+class Camel(Side):
+    kind = "camel"
+
+    @functools.cached_property
+    def classes(self) -> str:
+        path = f"{self.folder}:{class_path()}:{camel_shop.built()}/shop.jar"  # the example has an older Jackson than fabric8 needs
+        subprocess.run([*JAVAC, "-cp", path, "-d", self.folder, pathlib.Path(__file__).with_name("OwnElection.java")], check=True)
+        return path
+
+    def start(self, name: str) -> Shop:
+        create_pod(self.server, name)
+        return Shop(name, self.folder, ["env", f"KUBECONFIG={self.server.kubeconfig()}"], ["-cp", self.classes, "OwnElection", NAMESPACE, name])
+
+    def is_prepared(self, shop: Shop) -> bool:
+        return bool(shop.hello())
+
+    def ended(self, shop: Shop) -> None:
+        self.server.request("DELETE", f"{PODS}/{shop.name}")
+
+    def set_ready(self, shop: Shop, ready: bool) -> None:
+        pod = self.server.request("GET", f"{PODS}/{shop.name}")
+        pod["status"]["conditions"][0]["status"] = str(ready)
+        self.server.request("PUT", f"{PODS}/{shop.name}/status", pod)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__.split("\n\n")[0])
+    parser.add_argument("--build", required=True, type=pathlib.Path)
+    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--json", help="a folder for camel.json; see results.py")
+    options = parser.parse_args()
+    camel_shop.built()
+    machine = results.machine()
+    print(machine)
+
+    with tempfile.TemporaryDirectory(prefix="leasehold-bench-") as folder, RealServer() as server:
+        sides = [side(server, pathlib.Path(folder), options.build.resolve(strict=True)) for side in (Leasehold, Camel)]
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            list(pool.map(lambda side: side.play(options.rounds), sides))
+    if options.json:
+        results.write(options.json, "camel", {measure: {side.kind: side.values[measure] for side in sides} for measure in sides[0].values}, machine)
+
+
+if __name__ == "__main__":
+    main()
