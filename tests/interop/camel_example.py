@@ -143,8 +143,7 @@ def test_outage(pair: Pair) -> None:
         assert standby.is_prepared()
     finally:
         os.kill(pair.server.process.pid, signal.SIGCONT)
-    _, _, after = pair.settled()
-    assert int(after.token) > int(before.token)
+    wait_for(lambda: any(int(stamp.token) > int(before.token) for shop in pair.shops.values() for stamp in shop.work()), pair.tell, PATIENCE_S, 0.2)
 
 
 @pytest.mark.parametrize(("before", "message"), [
