@@ -13,6 +13,12 @@ built programs on PATH. What cannot run as it stands is told by an HTML comment 
     skip because REASON           the fence is not run; LINE at its end in backticks: only the line that begins so
     -->
 
+A ```text fence that shows output has one of the first two of these orders. tests/support/manual.py says how it is compared.
+
+    output                        the ```sh fence before it prints this, on stdout or stderr
+    output NAME of FILE           the test in FILE checks it, with assert_shown(PAGE, "NAME", printed)
+    varies: REGEX                 what matches may differ
+
 Skipped lines are printed and counted. An order that names no line, an order nobody knows, and shell lines in a fence without a
 language are failures, so that no line is left out by mistake.
 """
@@ -28,6 +34,7 @@ import tempfile
 import time
 
 from links import broken_links
+from support.manual import not_printed
 from support.process import wait_for
 from support.server import DevServer
 
@@ -48,13 +55,18 @@ class Fence:
     def __init__(self, document, line, language, text, orders):
         self.where, self.language, self.text = f"{document}:{line}", language, text
         self.prepare, self.check, self.until, self.skip_lines, self.skip, self.continues = [], [], {}, {}, None, False
+        self.is_output, self.checked_by, self.varies = False, None, []
         for order in orders:
             self.take(order)
 
     def take(self, order):
         if order == "continue":
             self.continues = True
-        elif m := re.fullmatch(r"(prepare|check): (.+)", order):
+        elif order == "output":
+            self.is_output = True
+        elif m := re.fullmatch(r"output (\S+) of (\S+)", order):
+            self.checked_by = m.groups()
+        elif m := re.fullmatch(r"(prepare|check|varies): (.+)", order):
             getattr(self, m[1]).append(m[2])
         elif m := re.fullmatch(r"until (.+?): (.+)", order):
             self.until[self.named(m[2])] = m[1]
@@ -131,6 +143,7 @@ class Document:
         self.name, self.build, self.folder = os.path.relpath(path, ROOT), build, folder
         self.text = path.read_text()
         self.failed, self.skipped, self.ran, self.compiled, self.before = [], [], 0, 0, []
+        self.printed = None  # by the last ```sh fence; None if it was skipped
         for part in ("deploy", "examples", "bench"):
             (folder / part).symlink_to(ROOT / part)
         keep = {k: v for k, v in os.environ.items() if not k.startswith(("LEASEHOLD_", "KUBE")) and k != "POD_NAME"}
@@ -164,8 +177,10 @@ class Document:
                 raise Wrong("shell lines in a fence that is not marked sh would not be run")
             if fence.language == "properties":
                 self.check_file(fence)
+            self.check_output(fence)
             return
         self.check_paths(fence)
+        self.printed = None
         if fence.skip:
             self.skipped += [f"{fence.where}: {line}: {fence.skip}" for line in fence.lines()]
         elif fence.language == "sh":
@@ -174,6 +189,18 @@ class Document:
             self.run_package(fence)
         else:
             self.compile(fence)
+
+    def check_output(self, fence):
+        if fence.checked_by:
+            name, test = fence.checked_by
+            if not (ROOT / test).is_file() or f'"{name}"' not in (ROOT / test).read_text():
+                raise Wrong(f"{test} does not check the output {name}")
+        if not fence.is_output:
+            return
+        if self.printed is None:
+            raise Wrong("shows the output of a fence that did not run")
+        if missing := not_printed(fence.text, self.printed, fence.varies):
+            raise Wrong("\n".join(["shows lines that were not printed", *missing, "-- printed --", self.printed]))
 
     def check_file(self, fence):
         if not fence.check:
@@ -197,11 +224,11 @@ class Document:
             self.ran += 1
             script.append(shlex.join([sys.executable, __file__, "--until", fence.until[line], line]) if line in fence.until else line)
         self.before = script
-        self.script("\n".join(script + fence.check))
+        self.printed = self.script("\n".join(script + fence.check))
 
     def script(self, text):
-        """What the script leaves running ends with it: all of it is in one process group, that of the script."""
-        with tempfile.TemporaryFile("w+") as out:
+        """Returns the output. What the script leaves running ends with it: all of it is in one process group, that of the script."""
+        with tempfile.TemporaryFile("a+") as out:
             process = subprocess.Popen(["bash", "-eu", "-c", text], cwd=self.folder, env=self.environment, stdin=subprocess.DEVNULL,
                                        stdout=out, stderr=subprocess.STDOUT, start_new_session=True)
             try:
@@ -215,6 +242,7 @@ class Document:
             out.seek(0)
             if code != 0:
                 raise Wrong(f"the script ended with {code}\n{text}\n-- printed --\n{out.read()}")
+            return out.read()
 
     @staticmethod
     def gone(process, number):

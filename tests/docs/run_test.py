@@ -51,6 +51,24 @@ class Pages(unittest.TestCase):
     def test_check_that_fails(self):
         self.assert_refused("<!-- test: check: false -->\n```sh\ntrue\n```\n", "page.md:6: the script ended with 1")
 
+    def test_output(self):
+        command = "```sh\necho 'a   b took 17ms'; echo 'started (PID 5) at once' >&2\n```\n"
+        code, printed = self.run_page(command + "<!-- test:\noutput\nvaries: \\d+ms\n-->\n```text\na b took 3ms\nstarted (PID 9) …\n```\n")
+        self.assertIn("0 failures", printed)
+        self.assertEqual(0, code)
+
+    def test_output_that_is_outdated(self):
+        self.assert_refused("```sh\necho lease 15s\n```\n<!-- test: output -->\n```text\nlease 10s\n```\n", "not printed\nlease 10s")
+
+    def test_output_that_is_part_of_a_line(self):
+        self.assert_refused("```sh\necho not ready\n```\n<!-- test: output -->\n```text\nready\n```\n", "not printed\nready")
+
+    def test_output_of_a_skipped_fence(self):
+        self.assert_refused("<!-- test: skip because it is far -->\n```sh\ntrue\n```\n<!-- test: output -->\n```text\n```\n", "did not run")
+
+    def test_output_that_its_test_does_not_check(self):
+        self.assert_refused("<!-- test: output pods of tests/docs/links.py -->\n```text\na\n```\n", "does not check the output pods")
+
     def test_shell_without_language(self):
         self.assert_refused("```\n$ true\n```\n", "a fence that is not marked sh")
 
