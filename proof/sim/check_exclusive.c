@@ -36,7 +36,7 @@ static enum limit excuse(const struct ledger_entry *holder, int taker)
 
 static void began_early(struct judge *j, int who, int64_t at, int holder)
 {
-    check_fail_timed(j, CHECK_EXCLUSIVE, who, "%s (process %d) began %.6f s before the lease of %s (process %d) was over, who works",
+    check_fail_timed(j, CHECK_EXCLUSIVE, who, "%s (process %d) began %.6f s before the end of the lease of %s (process %d), which works",
                      j->ledger[who].identity, who, (double)(ledger_valid_until(&j->ledger[holder]) - at) / 1e9, j->ledger[holder].identity,
                      holder);
 }

@@ -80,8 +80,8 @@ const struct setting settings_table[SETTINGS] = {
                                 "extra attribute of the impersonated user; repeat it for more", SETTING_LINES, SERVER, 0,
                                 SETTING_TEXT_MAX },
     [SETTING_IN_APPLICATION] = { "in-application", "LEASEHOLD_IN_APPLICATION", "yes|no", "no", NULL, NULL,
-                                 "this container belongs to an application: use the Pod's service account whatever kubeconfig or proxy it "
-                                 "has, and handle signals as its hooks and its image expect",
+                                 "this container belongs to an application: ignore its kubeconfig and proxy, use the Pod's service "
+                                 "account, and handle signals as its hooks and its image expect",
                                  SETTING_YES_NO, SERVER, 0, 1 },
     [SETTING_NAMESPACE] = { "namespace", "LEASEHOLD_NAMESPACE", "NAME", "", "from the context, or the Pod's", NULL, "namespace of the lock",
                             SETTING_NAME, SERVER | LOOKER, 0, SETTING_NAME_MAX },

@@ -1,8 +1,8 @@
-"""Released Camel holds a lock on the real server: standing against it is refused with a sentence, and nothing is written into it.
+"""Leasehold refuses to campaign for a lock that released Camel holds, explains why, and does not write to it.
 
-Its rule has no time in it: its holder leads as long as its Pod lives. Here it makes a lock of each kind, ours stand against it (the
-program, the events for scripts, the library), it is killed, and the lock stays as it was, however old it grows. What the sentence
-says to do then frees it. The real server keeps account of who wrote which field; the embedded one does not.
+Camel's holder leads as long as its Pod lives, with no time limit. In these tests Camel creates a lock of each kind, and `run`, `candidate`
+and the library campaign for it. The lock stays unchanged even after Camel is killed, until the remedy in the message frees it.
+The tests need the real server, which records the author of each field.
 """
 import json
 import pathlib

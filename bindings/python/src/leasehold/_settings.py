@@ -129,7 +129,7 @@ class Options(GroupOptions, total=False):
     as_user_extra: Sequence[str]
     """Extra attribute of the impersonated user. Default: from the kubeconfig."""
     in_application: Union[bool, str]
-    """This container belongs to an application: use the Pod's service account whatever kubeconfig or proxy it has, and handle signals as its hooks and its image expect. Default: no."""
+    """This container belongs to an application: ignore its kubeconfig and proxy, use the Pod's service account, and handle signals as its hooks and its image expect. Default: no."""
     user_agent: str
     """User-Agent header of all requests. Default: leasehold/VERSION."""
     balance: Union[bool, str]
