@@ -50,7 +50,6 @@ static struct election_settings small_settings(bool skew, bool jitter)
         .stamp_unit_us = 1,
         .rate_error_ppm = skew ? 200000 : 0,
         .jitter_percent = jitter ? 140 : 100,
-        .known_candidates = 1,
     };
     election_settings_complete(&s);
     return s;

@@ -65,6 +65,7 @@ bool model_step(const struct model_settings *set, struct model_state *s, int who
     p->e.random = random;
     /* The wall clock stands still. It is only written into records, and stamps must grow even then. */
     election_step(&p->e, (leasehold_time){ now, now, ms_ns }, event, &u);
+    p->e.requests.lost_race = false; /* it only adds a random delay, which would multiply the states */
     BUG_UNLESS(!election_check(&p->e, (leasehold_time){ now, now, ms_ns }));
     bool random_used = p->e.random != random;
     p->e.random = longest;

@@ -127,7 +127,7 @@ struct election_settings menu_settings(struct prng *random, bool shared)
     s.retry_period_ns = sets[i].retry_ms * 1000000;
     s.stop_timeout_ns = sets[i].stop_ms * 1000000;
     s.foreign_lease_ns = INT64_C(25000000000);
-    s.known_candidates = prng_chance(random, 500000) ? 0 : 5;
+    (void)prng_chance(random, 500000); /* the recorded seeds depend on the number of draws */
     if (shared) {
         s.shared_object = true;
         s.stamp_unit_us = US_PER_S;

@@ -95,7 +95,7 @@ static void on_read(struct election *e, leasehold_time now, const struct electio
     if (after_failure)
         observe_yield(e, now);
     if (after_race && !e->writes.ours && e->observed.record.kind == RECORD_HELD)
-        timing_lost_race(e);
+        e->requests.lost_race = true;
     check_write(e, update);
 
     if (e->writes.ours)

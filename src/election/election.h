@@ -323,7 +323,7 @@ struct election_requests {
     uint32_t failures;  /* in a row; the pauses grow with them */
     uint32_t conflicts; /* in a row, while the object stayed at the same version */
     uint32_t races;     /* conflicts in a row, even if the object got new versions in between */
-    int32_t rivals;     /* estimate from races: how many other candidates try to acquire a free lock when we do */
+    bool lost_race;     /* another candidate was faster to acquire the lock, and we have not led since; see timing_delay() */
 };
 
 /* Our term. */

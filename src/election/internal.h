@@ -125,8 +125,6 @@ int64_t retry_backoff(struct election *e, leasehold_time now, leasehold_time sen
 /* Pauses after a conflict: not at all the first time, then for a random time out of a range that grows. So many writers
  * of one object do not all collide again. */
 void timing_step_aside(struct election *e, leasehold_time now);
-/* Another candidate has won a race for the lock: there are more rivals than we thought. */
-void timing_lost_race(struct election *e);
 /* Returns how long to wait after the lock with record `r` is free, so that not all candidates write at once. */
 int64_t timing_delay(struct election *e, const struct record *r);
 int64_t timing_jitter(struct election *e, int64_t period_ns);

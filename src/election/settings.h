@@ -33,7 +33,6 @@ struct election_settings {
     int32_t priority;       /* of this candidate, from 0; see timing_delay() */
     /* Digest of the name under which the server will store our writes, as in record_version.author. 0: unknown. */
     uint64_t author;
-    int32_t known_candidates; /* number of candidates, including this one; 0: unknown, so lost races give an estimate */
     /* How long the work may outlive an outage of the server, from the last renewal; see outlive.h. 0: not longer than a term. */
     int64_t outlive_ns;
     /* Limits the long lease that we write, in whole seconds. 0: no limit. It shortens no wait: other leaders may have no such limit. */

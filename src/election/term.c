@@ -68,7 +68,7 @@ void term_renewed(struct election *e, leasehold_time now, struct election_update
         e->term.number++;
         e->term.token = e->observed.version.resource_version;
         e->term.reason = ELECTION_REASON_NONE;
-        e->requests.rivals /= 2;
+        e->requests.lost_race = false;
         update->started_leading = true;
         update->token = e->term.token;
     } else if (e->state == ELECTION_PAUSED && is_fresh(e, now, w->sent)) {

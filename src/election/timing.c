@@ -9,7 +9,8 @@ enum {
     LEFT_SHARE = 16,
     LEFT_QUARTERS = 4,
     PAUSE_LEAST_NS = 50 * NS_PER_MS,
-    RIVALS_MAX = 127
+    HERD_LAST_SLOT = 7,
+    HERD_SLOT_NS = 10 * NS_PER_MS
 };
 static const int64_t pause_unreachable_max_ns = NS_PER_S;
 /* The longest pause while work is frozen. The lock has only one holder, so this costs the server little. Shorter than the
@@ -138,25 +139,14 @@ void timing_step_aside(struct election *e, leasehold_time now)
     e->requests.read_after_ns = now.boot_ns + (span > 0 ? (int64_t)(next_random(e) % ((uint64_t)span + 1)) : 0);
 }
 
-/* The estimate of the number of rivals becomes 1, then 7, then 127. One lost race can happen by chance between two candidates. A second one
- * shows that there are more. */
-void timing_lost_race(struct election *e)
-{
-    if (e->requests.rivals < RIVALS_MAX)
-        e->requests.rivals = 2 * (e->requests.rivals + 1) * (e->requests.rivals + 1) - 1;
-    if (e->requests.rivals > RIVALS_MAX)
-        e->requests.rivals = RIVALS_MAX;
-}
-
-/* Each candidate picks a time within as many round trips as there are other candidates. No record says how many there are, so the number is
- * estimated from lost races. Where many candidates race, the round trip itself is longer, too. */
+/* Each slot is drawn half as often as the next one. So the first slot in use has few candidates, whether ten wait or hundreds. */
 static int64_t herd_delay(struct election *e)
 {
-    int64_t others = e->settings.known_candidates > 0 ? e->settings.known_candidates - 1 : e->requests.rivals;
-    int64_t span = others * e->requests.round_trip_ns;
-    if (span > e->settings.retry_period_ns)
-        span = e->settings.retry_period_ns;
-    return span > 0 ? (int64_t)(next_random(e) % ((uint64_t)span + 1)) : 0;
+    if (!e->requests.lost_race)
+        return 0;
+
+    int64_t slot = HERD_LAST_SLOT - __builtin_ctzll(next_random(e) >> 32 | UINT64_C(1) << HERD_LAST_SLOT);
+    return time_min(slot * HERD_SLOT_NS + (int64_t)(next_random(e) % HERD_SLOT_NS), e->settings.retry_period_ns);
 }
 
 /* A candidate with a lower priority than the last leader lets others go first, the longer the lower its priority is, unless it is named as

@@ -723,20 +723,6 @@ static void observer_tells_and_never_writes(void **state)
     AT (17) { closes(); assert_true(S->u.closed); asks_nothing(); }
 }
 
-static void many_candidates_spread_their_writes(void **state)
-{
-    STAGE("b");
-    S->e.settings.known_candidates = 500;
-    struct record held = stage_marked("a", 15, 0), released = stage_emptied(&held, true);
-    AT (0) { begins(); watch_stands(); }
-    AT (0.010) { reads(held, 10); }                     /* a round trip of 10 ms: up to 2 s (retry period) of delay */
-    AT (1) { watch_tells(released, 14); }
-    if (S->u.write.kind == ELECTION_WRITE_NONE) {
-        struct record taken = stage_marked("c", 15, 1);
-        AT (1.001) { watch_tells(taken, 15); asks_nothing(); assert_true(election_deadline(&S->e) >= SECOND + 16 * SECOND); }
-    }
-}
-
 /* ---- records that an operator puts back, and answers that come late ---- */
 
 static void late_answer_to_a_create_counts_only_if_the_object_is_still_there(void **state)
@@ -1002,7 +988,6 @@ static void release_that_was_put_back_frees_nothing(void **state)
 {
     STAGE("c");
     struct record held = stage_marked("a", 15, 0), released = stage_emptied(&held, true);
-    S->e.settings.known_candidates = 1;
     AT (0) { begins(); watch_stands(); reads(held, 10); }
     AT (1) { watch_tells(released, 11); asks_write(ELECTION_ACQUIRE, 11); }
     AT (2) { conflict(); asks_read(); }
@@ -1439,7 +1424,6 @@ int main(void)
         cmocka_unit_test(token_of_an_acquire_read_back_is_the_version_read),
         cmocka_unit_test(standby_without_a_watch_polls_every_retry_period),
         cmocka_unit_test(observer_tells_and_never_writes),
-        cmocka_unit_test(many_candidates_spread_their_writes),
         cmocka_unit_test(late_answer_to_a_create_counts_only_if_the_object_is_still_there),
         cmocka_unit_test(answer_that_is_older_than_what_was_read_since_begins_nothing),
         cmocka_unit_test(good_answer_is_not_lost_to_a_read_that_was_faster),

@@ -310,27 +310,68 @@ static unsigned conflicts_of(const struct crowd *c)
     return conflicts;
 }
 
-/* The first races teach how many wait. */
+/* The leader resigns. With `leaves` its process ends, else it campaigns again. Returns the time until another candidate leads. */
+static int64_t hand_over(struct crowd *c, bool leaves)
+{
+    struct writer *leader = leader_of(c);
+    int64_t began = c->now;
+    step(c, leader, &(struct election_event){ .kind = leaves ? ELECTION_CLOSE : ELECTION_RESIGN });
+    step(c, leader, &(struct election_event){ .kind = ELECTION_WORK_STOPPED, .term = leader->e.term.number });
+    leader->next = c->now;
+
+    bool is_led = false;
+    while (!is_led && c->now < began + SECOND) {
+        run_until(c, c->now + MS);
+        for (int i = 0; i < c->writers; i++)
+            is_led |= c->writer[i].e.state == ELECTION_LEADER;
+    }
+    int64_t taken = c->now - began;
+
+    run_until(c, began + 5 * SECOND);
+    assert_ptr_not_equal(leader_of(c), leader);
+    return taken;
+}
+
+/* Returns the average number of conflicts in a handover, rounded up. The first ones do not count: standbys learn from them. */
+static unsigned conflicts_in_a_handover(int writers)
+{
+    struct crowd *c = gather(writers, 3 * MS, true, true);
+    run_until(c, 5 * SECOND);
+    for (int i = 0; i < HANDOVERS / 2; i++)
+        hand_over(c, true);
+    unsigned before = conflicts_of(c);
+
+    for (int i = 0; i < HANDOVERS; i++)
+        assert_true(hand_over(c, true) <= 100 * MS);
+
+    unsigned each = (conflicts_of(c) - before + HANDOVERS - 1) / HANDOVERS;
+    print_message("%d wait for one lock: %u writes in vain at a handover\n", writers, each);
+    free(c);
+    return each;
+}
+
 static void a_lock_that_many_wait_for_is_raced_for_by_few(void **state)
 {
-    struct crowd *c = gather(WRITERS, 3 * MS, true, true);
-    unsigned conflicts = 0;
     (void)state;
-    run_until(c, 5 * SECOND);
-    for (int i = 0; i < HANDOVERS; i++) {
-        struct writer *leader = leader_of(c);
-        if (i == HANDOVERS / 2)
-            conflicts = conflicts_of(c);
-        step(c, leader, &(struct election_event){ .kind = ELECTION_RESIGN });
-        step(c, leader, &(struct election_event){ .kind = ELECTION_WORK_STOPPED, .term = leader->e.term.number });
-        leader->next = c->now;
-        run_until(c, c->now + 5 * SECOND);
-        assert_ptr_not_equal(leader_of(c), leader);
+    assert_true(conflicts_in_a_handover(FEW) <= 2);
+    assert_true(conflicts_in_a_handover(WRITERS) <= 4);
+}
+
+/* A release, its event and an acquiring write take four ways of at most 3 ms. Only the first handover follows a race that all standbys
+ * have lost. */
+static void a_small_group_is_fast_again_after_a_lost_race(void **state)
+{
+    (void)state;
+    for (int writers = 2; writers <= 3; writers++) {
+        struct crowd *c = gather(writers, 3 * MS, true, true);
+        run_until(c, 5 * SECOND);
+        assert_true(conflicts_of(c) > 0);
+
+        assert_true(hand_over(c, false) <= 100 * MS);
+        for (int i = 0; i < HANDOVERS; i++)
+            assert_true(hand_over(c, false) <= 13 * MS);
+        free(c);
     }
-    unsigned each = (conflicts_of(c) - conflicts) / (HANDOVERS - HANDOVERS / 2);
-    print_message("%d wait for one lock: %u writes in vain at a handover\n", WRITERS, each);
-    assert_true(each <= FEW);
-    free(c);
 }
 
 int main(void)
@@ -341,6 +382,7 @@ int main(void)
         cmocka_unit_test(nobody_loses_its_lock_to_neighbours),
         cmocka_unit_test(a_busy_neighbour_costs_no_term),
         cmocka_unit_test(a_lock_that_many_wait_for_is_raced_for_by_few),
+        cmocka_unit_test(a_small_group_is_fast_again_after_a_lost_race),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
