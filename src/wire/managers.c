@@ -4,17 +4,10 @@
 #include <string.h>
 
 #include "base/digest.h"
-#include "wire/handover.h"
-#include "wire/heir.h"
-#include "wire/highest_token.h"
-#include "wire/mark.h"
 #include "wire/note.h"
 #include "wire/object.h"
-#include "wire/once_every.h"
-#include "wire/revisions.h"
-#include "wire/tries.h"
 
-enum { KNOWN_MAX = 9, AUTHOR_MAX = 128 /* bytes that the server keeps of the name */ };
+enum { KNOWN_MAX = 6, AUTHOR_MAX = 128 /* bytes that the server keeps of the name */ };
 
 #define LEASE_API "coordination.k8s.io/v1"
 #define RENEW_TIME "f:renewTime"
@@ -36,6 +29,20 @@ static bool has_only(const json_t *set, const char *const known[KNOWN_MAX])
     return true;
 }
 
+/* The key "." stands for the map itself. */
+static bool has_only_our_annotations(const json_t *set)
+{
+    static const char prefix[] = "f:" NOTE_PREFIX;
+    const char *key;
+    json_t *value;
+    json_object_foreach((json_t *)(uintptr_t)set, key, value)
+    {
+        if (strcmp(key, ".") != 0 && strncmp(key, prefix, strlen(prefix)) != 0)
+            return false;
+    }
+    return true;
+}
+
 static const json_t *entries_of(const json_t *object)
 {
     return json_object_get(json_object_get(object, "metadata"), "managedFields");
@@ -51,15 +58,6 @@ static const json_t *spec_of(const json_t *entry)
 static bool is_of_an_elector(const json_t *entry)
 {
     static const char *const parts[KNOWN_MAX] = { "f:metadata", "f:spec" }, *const metadata[KNOWN_MAX] = { "f:annotations" };
-    static const char *const annotations[KNOWN_MAX] = { ".",
-                                                        "f:" MARK_ANNOTATION,
-                                                        "f:" HANDOVER_ANNOTATION,
-                                                        "f:" HIGHEST_TOKEN_ANNOTATION,
-                                                        "f:" NOTE_PREFIX TRIES_NOTE,
-                                                        "f:" NOTE_PREFIX ONCE_EVERY_NOTE,
-                                                        "f:" NOTE_PREFIX REVISIONS_NOTE,
-                                                        "f:" NOTE_PREFIX HEIR_WITHDRAWN_NOTE,
-                                                        "f:" NOTE_PREFIX HEIR_ADDRESS_NOTE };
     static const char *const spec[KNOWN_MAX] = { ".",        "f:holderIdentity",  "f:leaseDurationSeconds", "f:acquireTime",
                                                  RENEW_TIME, "f:leaseTransitions" };
 
@@ -68,7 +66,7 @@ static bool is_of_an_elector(const json_t *entry)
 
     const json_t *fields = json_object_get(entry, "fieldsV1"), *owned = json_object_get(fields, "f:metadata");
     bool has_known_parts = json_is_object(fields) && has_only(fields, parts);
-    bool has_known_metadata = has_only(owned, metadata) && has_only(json_object_get(owned, "f:annotations"), annotations);
+    bool has_known_metadata = has_only(owned, metadata) && has_only_our_annotations(json_object_get(owned, "f:annotations"));
     return has_known_parts && has_known_metadata && has_only(spec_of(entry), spec);
 }
 

@@ -48,6 +48,8 @@ static void a_list_of_electors_can_be_short(void **state)
     assert_true(
         can_be_short(lease_with(UPDATE("elector", "\"f:spec\":{\"f:holderIdentity\":{}}") "," UPDATE("leasehold", TERM "," SHORT))));
     assert_true(can_be_short(lease_with(OURS "," UPDATE("other", METADATA("\"f:annotations\":{\"f:leasehold.dev/tries\":{}}")))));
+    assert_true(can_be_short(lease_with(UPDATE("leasehold", METADATA("\"f:annotations\":{\"f:leasehold.dev/home\":{}}") "," SPEC))));
+    assert_true(can_be_short(lease_with(UPDATE("leasehold", METADATA("\"f:annotations\":{\"f:leasehold.dev/named\":{}}") "," SPEC))));
 }
 
 static void what_others_need_stays(void **state)
@@ -68,6 +70,7 @@ static void what_others_need_stays(void **state)
         OURS "," UPDATE("kubectl-annotate", METADATA("\"f:annotations\":{\"f:note\":{}}")),
         OURS
         "," UPDATE("kubectl-client-side-apply", METADATA("\"f:annotations\":{\"f:kubectl.kubernetes.io/last-applied-configuration\":{}}")),
+        OURS "," UPDATE("kubectl-annotate", METADATA("\"f:annotations\":{\"f:leasehold.dev.example/note\":{}}")),
         OURS "," UPDATE("argo", METADATA("\"f:ownerReferences\":{}")),
         OURS "," UPDATE("new", "\"f:spec\":{\"f:strategy\":{}}"),
         OURS "," UPDATE("new", "\"f:status\":{}"),
