@@ -82,7 +82,7 @@ char *handover_format(const struct handover *h)
     return text;
 }
 
-/* Applies a merge patch that removes nothing. */
+/* Applies a merge patch. */
 static int merge(json_t *object, json_t *patch)
 {
     const char *key;
@@ -93,6 +93,8 @@ static int merge(json_t *object, json_t *patch)
         json_t *child = json_is_object(value) ? fields_child(object, key) : NULL;
         if (json_is_object(value))
             error = child ? merge(child, value) : LEASEHOLD_ERR_MEMORY;
+        else if (json_is_null(value))
+            json_object_del(object, key);
         else
             error = fields_set(object, key, json_incref(value));
         if (error < 0)
@@ -103,8 +105,8 @@ static int merge(json_t *object, json_t *patch)
 
 int handover_put(const struct dialect *d, json_t *object, const char *group, const struct handover *h)
 {
-    char *text = handover_format(h);
-    json_t *patch = text ? d->handover_patch(group, text) : NULL;
+    char *text = h ? handover_format(h) : NULL;
+    json_t *patch = text || !h ? d->handover_patch(group, text) : NULL;
     int error = patch ? merge(object, patch) : LEASEHOLD_ERR_MEMORY;
     json_decref(patch);
     free(text);

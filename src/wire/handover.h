@@ -2,7 +2,7 @@
  * beside the record. Before its request, `transfer` makes an offer to the next leader.
  *
  * A request names the term that is to end, by its fencing token. When that term is over, the request has no meaning any
- * more. So it need not be removed, and it cannot end a later term. The same is true for an offer.
+ * more. So it cannot end a later term, even if an older leader does not remove it. The same is true for an offer.
  *
  *   {"offer": {"token": "7", "id": "9c…", "to": "b"}}                        transfer asks b; the leader works on
  *   {"offer": {"token": "7", "id": "9c…", "to": "b", "accepted": "b_0f"}}    b would lead; "declined": it does not campaign
@@ -52,8 +52,8 @@ struct handover {
 bool handover_parse(const char *text, struct handover *ret);
 /* Returns the text, which the caller frees with free(3). NULL when out of memory. */
 char *handover_format(const struct handover *h);
-/* Writes the request and the offer into a lock object. Returns 0 or LEASEHOLD_ERR_MEMORY. After an error the object
- * must not be used. */
+/* Writes the request and the offer into a lock object, or removes both if `h` is NULL. Returns 0 or
+ * LEASEHOLD_ERR_MEMORY. After an error the object must not be used. */
 int handover_put(const struct dialect *d, json_t *object, const char *group, const struct handover *h);
 
 /* Returns true when a request or offer with these fields means the term whose fencing token is `term`. */

@@ -94,6 +94,41 @@ class Application(Workers):
         self.assertIn("leader", self.execute(LEASEHOLD, "status", "g"))
         self.assertIn(f"api.example:{self.port}", self.execute(*alone(), "sh", "-c", '"$0" doctor g; true', LEASEHOLD))
 
+    def transfer(self, name):
+        """Tries again, since the candidate may still be starting."""
+        words = self.in_pod(LEASEHOLD, "transfer", "g", "--to", name)
+        wait_for(lambda: subprocess.run(words, env=self.environment, capture_output=True, check=False).returncode == 0, "a transfer")
+
+    def shrinks_to(self, size, *annotations):
+        """Each renewal carries the Lease to the server, and from there to all candidates. The size is that of its JSON."""
+        def is_small():
+            lease = self.lease("g")
+            notes = {key.removeprefix("leasehold.dev/"): text for key, text in lease["metadata"]["annotations"].items()}
+            is_renewed = "token" in notes["term"]
+            return is_renewed and set(notes) == set(annotations) and len(json.dumps(lease, separators=",:")) <= size
+
+        wait_for(is_small, lambda: f"at most {size} bytes in {self.lease('g')}")
+
+    def test_the_size_of_a_plain_renewal(self):
+        self.pod("a", **OLDER)
+        self.works("a")
+        self.shrinks_to(780, "term")
+
+        self.pod("b", **OLDER)
+        self.transfer("b")
+        self.shrinks_to(780, "term")
+
+    def test_the_size_of_a_renewal_after_a_rollout(self):
+        self.pod("a", "--revision", "old", "--healthy-after", "1s")
+        self.works("a")
+        for name in "bc":
+            self.pod(name, "--revision", "new", "--healthy-after", "1s")
+            wait_for(lambda: "revision new is proven" in (self.folder / f"{name}.log").read_text(), "a proof")
+        self.shrinks_to(1170, "term", "home", "proofs")
+
+        self.transfer("c")
+        self.shrinks_to(1170, "term", "home", "proofs")
+
     @pytest.mark.timed
     def test_a_rolling_update_has_one_worker(self):
         self.environment["KUBECONFIG"] = str(self.other.kubeconfig)

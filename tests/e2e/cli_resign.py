@@ -168,14 +168,11 @@ class Resign(World):
     def test_a_request_strikes_one_term_only(self):
         _, events = self.stand("lease", "g", "only")
         wait_for(lambda: self.leader("lease", "g") == "only", "a leader")
+        earlier = wait_for(lambda: self.token("lease"), "a renewal")
         self.assertEqual(self.leasehold("resign", "g").returncode, 0, "it leads again, in another term")
-        annotations = self.lease("g")["metadata"]["annotations"]
-        self.assertIn("leasehold.dev/handover", annotations)
-        # The old request stays in the object, and every change shows it again.
-        self.request("PATCH", "/apis/coordination.k8s.io/v1/namespaces/default/leases/g", {"metadata": {"labels": {"touched": "yes"}}},
-                     kind="application/merge-patch+json")
-        renewed = self.lease("g")["spec"]["renewTime"]
-        wait_for(lambda: self.lease("g")["spec"]["renewTime"] != renewed, "a renewal after that")
+        wait_for(lambda: not self.beside("lease"), "a renewal without the request")
+        self.ask_by_hand("lease", {"token": earlier})
+        wait_for(lambda: not self.beside("lease"), "a renewal without the late request")
         self.assertEqual(events().count("started_leading"), 2)
 
     def test_other_groups_of_the_configmap_go_on(self):

@@ -198,7 +198,21 @@ static void follow_request(leasehold_group *g, json_t *object, const struct reco
     group_step(g, &event);
 }
 
+/* Each renewal would carry a request or offer for an earlier term to all candidates. A write that acquires the lock has no token yet, so
+ * the first renewal removes it. */
+static int remove_outdated(const leasehold_group *g, json_t *object, const struct election_write *write)
+{
+    uint64_t term = write->record.mark.token;
+    struct handover h;
+    if (!handover_parse(g->lock->dialect->handover(object, g->name), &h))
+        return 0;
+
+    bool is_outdated = h.token < term && h.offer.token < term;
+    return is_outdated ? handover_put(g->lock->dialect, object, g->name, NULL) : 0;
+}
+
 const struct feature handover_feature = {
     .on_record = follow_request,
+    .before_write = remove_outdated,
     .close = handover_forget,
 };

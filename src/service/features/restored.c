@@ -60,7 +60,7 @@ static int clear_old_request(const leasehold_group *g, json_t *object)
     bool has_request = handover_parse(g->lock->dialect->handover(object, g->name), &h);
     if (!has_request || !is_above_version(g, h.token))
         return 0;
-    return handover_put(g->lock->dialect, object, g->name, &(struct handover){ 0 });
+    return handover_put(g->lock->dialect, object, g->name, NULL);
 }
 
 /* Keeps the highest token in the object, if it is above the object's version. */

@@ -1,2 +1,3 @@
 # Requests of operators to hand a lock over.
 trace_mutation(handover_of_an_earlier_term service handover script.c)
+trace_mutation(handover_removed_too_early service handover script.c)

@@ -249,7 +249,7 @@ static void ask_leader(unsigned version, uint64_t token, bool inexact)
     script_stream(w, watch, line);
 }
 
-/* An old request stays in the lock for ever, and every renewal shows it again. */
+/* A request for an earlier term is in the lock until the first renewal. */
 static void a_leader_ignores_requests_for_other_terms(void **state)
 {
     (void)state;
@@ -270,6 +270,59 @@ static void a_leader_ignores_requests_for_other_terms(void **state)
         script_turn(w);
         script_close(w);
     }
+}
+
+/* Acquires a released lock that has `h`, in the term 12. Returns whether the first renewal still has a request or offer. */
+static bool renewal_keeps(const struct kind *of, const struct handover *h)
+{
+    stand_by(of, "b");
+    released = true;
+    show(11, "b", h);
+    released = false;
+    script_advance(w, 1);
+    struct call *put = script_take(w, "PUT", kind->path);
+    script_answer(w, put, 200, script_stored(put, 12));
+
+    while (w->taken == w->count)
+        script_advance(w, 100);
+    json_t *renewal = json_loads(script_take(w, "PUT", kind->path)->body, 0, NULL);
+    bool keeps = kind->dialect->handover(renewal, "g") != NULL;
+    json_decref(renewal);
+    leasehold_group_unref(g);
+    script_turn(w);
+    script_close(w);
+    return keeps;
+}
+
+static void a_renewal_removes_only_what_is_about_earlier_terms(void **state)
+{
+    (void)state;
+    const struct handover_offer earlier = { .token = 7, .id = "9c", .to = "c" }, present = { .token = 12, .id = "9c", .to = "c" };
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+        assert_false(renewal_keeps(&kinds[i], &(struct handover){ .token = 7, .to = "a" }));
+        assert_false(renewal_keeps(&kinds[i], &(struct handover){ .token = 9, .inexact = true }));
+        assert_false(renewal_keeps(&kinds[i], &(struct handover){ .offer = earlier }));
+        assert_true(renewal_keeps(&kinds[i], &(struct handover){ .offer = present }));
+        assert_true(renewal_keeps(&kinds[i], &(struct handover){ .token = 7, .offer = present }));
+    }
+}
+
+/* The other candidates read from it which of them goes first. */
+static void a_release_keeps_the_request_for_its_term(void **state)
+{
+    (void)state;
+    kind = &kinds[0];
+    w = script_open("confirm-stop", "yes");
+    g = script_group(w, "g", LEASEHOLD_CANDIDATE);
+    watch = script_lead(w);
+    ask_leader(11, 10, false);
+    script_event(w, LEASEHOLD_EVENT_STOP_WORK);
+    assert_int_equal(leasehold_group_work_stopped(g, leasehold_event_term(&w->s->current)), 0);
+    script_turn(w);
+    assert_non_null(strstr(script_take(w, "PUT", kind->path)->body, HANDOVER_ANNOTATION));
+    leasehold_group_unref(g);
+    script_turn(w);
+    script_close(w);
 }
 
 /* ---- priorities ---- */
@@ -505,6 +558,8 @@ int main(void)
         cmocka_unit_test(an_answer_that_loses_a_race_is_written_again),
         cmocka_unit_test(a_refused_answer_is_tried_with_the_next_renewal),
         cmocka_unit_test(a_leader_ignores_requests_for_other_terms),
+        cmocka_unit_test(a_renewal_removes_only_what_is_about_earlier_terms),
+        cmocka_unit_test(a_release_keeps_the_request_for_its_term),
         cmocka_unit_test(a_higher_priority_takes_over_when_it_has_been_ready_for_a_while),
         cmocka_unit_test(a_takeover_that_did_not_last_is_not_repeated_soon),
         cmocka_unit_test(a_takeover_is_noted_in_the_lock),
