@@ -13,8 +13,8 @@ enum {
     HERD_SLOT_NS = 10 * NS_PER_MS
 };
 static const int64_t pause_unreachable_max_ns = NS_PER_S;
-/* The longest pause while work is frozen. The lock has only one holder, so this costs the server little. Shorter than the
- * head start that other candidates give it (observe_yield()). */
+/* The longest pause of a holder whose work is frozen or has stopped. The lock has only one holder, so this costs the server little.
+ * Shorter than the head start that other candidates give it (observe_yield()). */
 static const int64_t pause_frozen_max_ns = 250 * NS_PER_MS;
 
 /* xorshift64*. The delays must differ between candidates, but they need not be unpredictable. */
@@ -53,7 +53,8 @@ int64_t retry_backoff(struct election *e, leasehold_time now, leasehold_time sen
     case ELECTION_FAILURE_UNREACHABLE: {
         /* Retry soon: a refused connection costs the server nothing. After an outage, the first candidate that reaches
          * the server leads. */
-        int64_t most = retry < pause_unreachable_max_ns ? retry : pause_unreachable_max_ns;
+        bool is_last_leader = e->writes.ours && !term_renews(e);
+        int64_t most = time_min(retry, is_last_leader ? pause_frozen_max_ns : pause_unreachable_max_ns);
         /* The pause counts from the send of the failed request. If the server accepts connections but does not answer,
          * the pause is often over when the request times out. */
         int64_t taken = now.boot_ns - sent.boot_ns;
@@ -132,8 +133,7 @@ void timing_step_aside(struct election *e, leasehold_time now)
     int64_t left = e->term.stop_at.boot_ns - now.boot_ns;
     if (term_renews(e) && left / LEFT_SHARE < most)
         most = left > 0 ? left / LEFT_SHARE : 0;
-    if (span > most)
-        span = most;
+    span = time_min(span, most);
 
     /* The pause comes before the read. If it came after the read, the write would be made from an outdated version. */
     e->requests.read_after_ns = now.boot_ns + (span > 0 ? (int64_t)(next_random(e) % ((uint64_t)span + 1)) : 0);

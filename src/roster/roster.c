@@ -119,6 +119,7 @@ static void on_list(void *user, const struct transport_answer *answer)
 {
     leasehold_roster *r = user;
     struct pod_list page;
+    answer = service_screen(r->service, answer);
     bool answered = answer->outcome == TRANSPORT_ANSWERED, later_page = r->next_page != NULL;
     r->list = NULL;
     if (answered && answer->status == 200 && pod_list_parse(answer->body, answer->body_size, &page) == 0) {

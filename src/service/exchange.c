@@ -72,6 +72,7 @@ static void on_read(void *user, const struct transport_answer *answer)
     struct lock *lock = user;
     struct verdict verdict;
     lock->read = NULL;
+    answer = service_screen(lock->service, answer);
     answer_judge_read(lock, answer, &verdict);
     note(lock, answer, &verdict);
     feed_verdict(lock, PENDING_READ, &verdict);
@@ -93,6 +94,7 @@ static void on_write(void *user, const struct transport_answer *answer)
     struct lock *lock = user;
     struct verdict verdict;
     lock->write = NULL;
+    answer = service_screen(lock->service, answer);
     answer_judge_write(lock, answer, &verdict);
     lock->has_slow_line = lock->write_parts > 1;
     if (lock->dialect->shared)

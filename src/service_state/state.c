@@ -94,6 +94,23 @@ int service_start(leasehold_service *s, const struct transport_request *request,
     return error;
 }
 
+const struct transport_answer *service_screen(leasehold_service *s, const struct transport_answer *a)
+{
+    static const struct transport_answer starting = { TRANSPORT_NOT_SENT, .body = "", .message = "the API server is starting (403)" };
+    static const int64_t start_max_ns = 5 * NS_PER_S;
+    int64_t now_ns = service_now(s).boot_ns;
+
+    if (a->outcome != TRANSPORT_ANSWERED || a->status >= 500) {
+        s->server = s->server == SERVER_UNPROVEN ? SERVER_UNPROVEN : SERVER_AWAY;
+    } else if (a->status < 300) {
+        s->server = SERVER_SERVES;
+    } else if (a->status == 403 && s->server == SERVER_AWAY) {
+        s->server = SERVER_UNPROVEN;
+        s->starting_until_ns = now_ns + start_max_ns;
+    }
+    return a->status == 403 && now_ns < s->starting_until_ns ? &starting : a;
+}
+
 void service_cancel(leasehold_service *s, struct transport_call **call)
 {
     const struct transport *t = &s->host.transport;

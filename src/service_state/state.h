@@ -97,6 +97,8 @@ struct leasehold_service {
     bool json_only;             /* but not any more: it has sent or refused something that is only possible in JSON */
     /* From this number on, locks of one kind in one namespace share a watch. It is WATCH_SHARED_MIN, except in tests. */
     size_t watch_shared_min;
+    enum { SERVER_UNPROVEN = 0, SERVER_SERVES, SERVER_AWAY } server; /* see service_screen() */
+    int64_t starting_until_ns;                                       /* until this CLOCK_BOOTTIME, a 403 means that the server starts */
 };
 
 leasehold_time service_now(const leasehold_service *s);
@@ -124,6 +126,9 @@ int service_refuse(leasehold_service *s, const char *argument);
 /* Starts a request. Returns 0 and *ret_call. On failure returns an error, and *ret_call is NULL. */
 int service_start(leasehold_service *s, const struct transport_request *request, const struct transport_handler *handler, void *user,
                   struct transport_call **ret_call);
+/* An API server that starts answers 403 until it has read the Roles. So for some seconds from the first 403 after an outage, this returns
+ * an answer that says that the server cannot be reached. Otherwise it returns `a`. Only a success allows another such period. */
+const struct transport_answer *service_screen(leasehold_service *s, const struct transport_answer *a);
 /* Cancels a request and sets *call to NULL. Its handler is not called any more. Does nothing if *call is NULL. */
 void service_cancel(leasehold_service *s, struct transport_call **call);
 

@@ -147,7 +147,7 @@ static void on_answer(void *user, const struct transport_answer *answer)
     if (w->up)
         reopen(w, false, false);
     else
-        fail(w, answer);
+        fail(w, service_screen(w->service, answer));
 }
 
 void watch_open(struct watch *w, const char *path, int path_size, int64_t limit_ns)

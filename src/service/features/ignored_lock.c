@@ -150,6 +150,7 @@ static void on_answer(void *user, const struct transport_answer *answer)
     struct ignored_lock *l = user;
     leasehold_group *g = l->group;
     json_t *object = NULL;
+    answer = service_screen(g->service, answer);
     int status = answer->outcome == TRANSPORT_ANSWERED ? answer->status : 0;
     enum lock_use use = locks_judge(LOCK_NAMED, &l->address, g->name, status, answer->body, answer->body_size, NULL);
     bool is_readable = use == LOCK_USED || use == LOCK_UNUSED;

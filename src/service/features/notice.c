@@ -58,7 +58,7 @@ static void warn(struct notice *n, const char *verb, const char *resource, const
     if (!n->group)
         return;
     const struct right right = { .verb = verb, .api_group = "", .resource = resource, .namespace_ = n->group->namespace_ };
-    if (a->outcome != TRANSPORT_ANSWERED)
+    if (service_screen(n->service, a)->outcome != TRANSPORT_ANSWERED)
         return; /* the lock's own requests already warn about this */
     explain_answer(a, &right, NULL, NULL, text);
     lock_warn(n->group->lock, a, text);

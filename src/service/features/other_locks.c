@@ -216,6 +216,7 @@ static void on_answer(void *user, const struct transport_answer *answer)
 {
     struct other_lock *other = user;
     struct record record;
+    answer = service_screen(other->group->service, answer);
     int status = answer->outcome == TRANSPORT_ANSWERED ? answer->status : 0;
     enum lock_use use =
         locks_judge(other->role, address_to_read(other), other->group->name, status, answer->body, answer->body_size, &record);

@@ -299,7 +299,8 @@ static void on_pod(void *user, const struct transport_answer *a)
     leasehold_group *g = user;
     json_t *pod = NULL;
     g->rollout->pod_call = NULL;
-    bool may_pass = a->outcome != TRANSPORT_ANSWERED || a->status == 429 || a->status == 503 || a->status == 504;
+    bool may_pass =
+        service_screen(g->service, a)->outcome != TRANSPORT_ANSWERED || a->status == 429 || a->status == 503 || a->status == 504;
     rollout_of(g)->has_read_failed = may_pass;
     if (may_pass)
         return;

@@ -233,6 +233,118 @@ static void a_lock_gone_under_a_put_is_read_again(void **state)
     end();
 }
 
+/* ---- a server that starts ---- */
+
+enum { UNREACHABLE = 0, STEP_MS = 10 };
+
+struct period {
+    int requests, watches;
+    bool blames_role;
+};
+
+/* For `ms`, the server answers every request with `status`. The work stops as soon as it is asked to. */
+static struct period server_answers(int status, int ms)
+{
+    struct period seen = { 0 };
+    for (int passed = 0; passed < ms; passed += STEP_MS) {
+        script_advance(w, STEP_MS);
+        while (w->taken < w->count) {
+            struct call *c = &w->calls[w->taken++];
+            seen.watches += c->request.stream;
+            seen.requests += !c->request.stream;
+            if (status == UNREACHABLE)
+                script_fail(w, c, TRANSPORT_NOT_SENT, "refused");
+            else
+                script_answer(w, c, status, script_status(status, "Failure", "no"));
+        }
+
+        const leasehold_event *e = NULL;
+        while (leasehold_service_next_event(w->s, &e) == 1) {
+            seen.blames_role |= leasehold_event_kind(e) == LEASEHOLD_EVENT_WARNING && strstr(leasehold_event_text(e), "Role");
+            if (leasehold_event_kind(e) == LEASEHOLD_EVENT_STOP_WORK)
+                assert_int_equal(leasehold_group_work_stopped(g, leasehold_event_term(e)), 0);
+        }
+    }
+    return seen;
+}
+
+static void begin_to_lead(void)
+{
+    w = script_open(NULL, NULL);
+    g = script_group(w, "g", LEASEHOLD_CANDIDATE);
+    watch = script_lead(w);
+}
+
+static void the_last_leader_retries_soon_until_the_server_has_had_time_to_start(void **state)
+{
+    (void)state;
+    const int outages[] = { UNREACHABLE, 503 };
+    for (size_t i = 0; i < sizeof outages / sizeof *outages; i++) {
+        begin_to_lead();
+        server_answers(outages[i], 16000);
+        assert_false(server_answers(403, 2000).blames_role);
+
+        struct period starting = server_answers(403, 2500);
+        assert_false(starting.blames_role);
+        assert_true(starting.requests >= 10);
+
+        assert_true(server_answers(403, 3000).blames_role);
+        assert_true(server_answers(403, 10000).requests <= 10);
+        end();
+    }
+}
+
+static void the_last_leader_looks_for_the_server_four_times_a_second(void **state)
+{
+    (void)state;
+    begin_to_lead();
+    server_answers(UNREACHABLE, 16000);
+    assert_in_range(server_answers(UNREACHABLE, 5000).requests, 20, 25);
+    end();
+}
+
+static void a_standby_and_its_watch_wait_for_a_starting_server(void **state)
+{
+    (void)state;
+    begin();
+    script_answer(w, get, 200, script_lease("other", 10, 60));
+    script_fail(w, watch, TRANSPORT_BROKEN, "reset");
+    server_answers(UNREACHABLE, 10000);
+
+    struct period starting = server_answers(403, 4900);
+    assert_false(starting.blames_role);
+    assert_true(starting.watches >= 2);
+    assert_in_range(starting.requests, 4, 6);
+    end();
+}
+
+static void a_missing_role_is_named_at_once_without_an_outage(void **state)
+{
+    (void)state;
+    begin_to_lead();
+    assert_true(server_answers(403, 4000).blames_role);
+    end();
+
+    /* At a first start the network may not be ready yet. */
+    begin();
+    script_fail(w, get, TRANSPORT_NOT_SENT, "refused");
+    assert_true(server_answers(403, 200).blames_role);
+    end();
+}
+
+static void a_server_that_fails_now_and_then_does_not_hide_a_missing_role(void **state)
+{
+    (void)state;
+    bool blames_role = false;
+    begin_to_lead();
+    for (int i = 0; i < 3; i++) {
+        server_answers(503, 3100);
+        blames_role |= server_answers(403, 3100).blames_role;
+    }
+    assert_true(blames_role);
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -245,6 +357,11 @@ int main(void)
         cmocka_unit_test(what_never_left_is_tried_again_soon),
         cmocka_unit_test(retry_after_is_heard),
         cmocka_unit_test(a_lock_gone_under_a_put_is_read_again),
+        cmocka_unit_test(the_last_leader_retries_soon_until_the_server_has_had_time_to_start),
+        cmocka_unit_test(the_last_leader_looks_for_the_server_four_times_a_second),
+        cmocka_unit_test(a_standby_and_its_watch_wait_for_a_starting_server),
+        cmocka_unit_test(a_missing_role_is_named_at_once_without_an_outage),
+        cmocka_unit_test(a_server_that_fails_now_and_then_does_not_hide_a_missing_role),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
