@@ -224,7 +224,7 @@ int main(int argc, char **argv)
 {
     if (argc < 5 || atoi(argv[2]) < 1 || atoi(argv[3]) < 1)
         fail("usage", "bench_load put|watch COUNT SECONDS|CHANGES URL [CA-FILE]");
-    char bearer[1024];
+    char bearer[4096];
     url = argv[4];
     authority = argv[5];
     curl_global_init(CURL_GLOBAL_DEFAULT);

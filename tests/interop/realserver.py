@@ -31,6 +31,7 @@ ADMIN = "admin"
 RESTRICTED = "leasehold"
 READY_WITHIN_S = 90
 NAMESPACE = "default"
+TOKEN_BYTES = 1160  # as a Pod's; over HTTP/1.1 each request carries it
 NEW_KEY = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes")
 
 
@@ -63,7 +64,7 @@ class RealServer:
         self.flags = []  # more of them, for the next start
         self.programs = programs("etcd", "kube-apiserver", "kubectl")
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="leasehold-real-"))
-        self.tokens = {ADMIN: secrets.token_hex(16), RESTRICTED: secrets.token_hex(16)}
+        self.tokens = {user: secrets.token_urlsafe(TOKEN_BYTES * 3 // 4) for user in (ADMIN, RESTRICTED)}
         self.etcd = self.apiserver = None
         self.frozen = False
 
