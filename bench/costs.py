@@ -8,12 +8,13 @@ import pathlib
 import re
 import time
 
-from fleet import PATIENCE_S, ClientGo, Fleet, Ours
+from fleet import PATIENCE_S, ClientGo, Fleet, Ours, OursFast
 from support.process import name_of, tree_of, wait_for
 from support.proxy import Proxy
 
 REPLICAS = (3, 4, 11, 51)  # three as people run them; a leader with 3, 10 and 50 standbys
 SETTLE_S = 10
+COUNTED = (Ours, OursFast, ClientGo)
 
 
 @contextlib.contextmanager
@@ -45,11 +46,11 @@ def asked(server):
 
 def requests(bench, seconds):
     """What comes to the server in a minute from a leader and its standbys: requests by its audit log, bytes of TCP both ways by a proxy."""
-    found = {Ours.kind: [], ClientGo.kind: []}
+    found = {kind.kind: [] for kind in COUNTED}
     with audited(bench.server), contextlib.ExitStack() as ends:
         fleets = []
         for count in REPLICAS:
-            for kind in (Ours, ClientGo):
+            for kind in COUNTED:
                 proxy = ends.enter_context(Proxy(bench.server.port))
                 fleets.append(led_fleet(kind, bench, f"requests-{count}", count, proxy=proxy))
                 ends.callback(fleets[-1].close)

@@ -1,19 +1,24 @@
 #!/usr/bin/env python3
 """Faults of the API server and of the network, beside client-go: how long no worker works, and how long two do.
 
-    tests/python bench/faults.py --build build/release [--only late_answers,busy_server] [--rounds N] [--copies N] [--seed N] [--json FOLDER]
+    tests/python bench/faults.py --build build/release [--only late_answers,busy_server] [--rounds N] [--copies N] [--jobs N] [--seed N] [--json FOLDER]
 
 Each function of FAULTS is a row of the table. It lets all candidates suffer at once, and returns the time from which the seconds count. They come
-from the workers' stamps.
+from the workers' stamps. Each row has a server of its own, so several can be played at a time.
 """
 from __future__ import annotations
 
 import argparse
+import concurrent.futures
 import copy
 import http.client
 import itertools
+import multiprocessing
+import os
 import pathlib
 import random
+import re
+import shutil
 import signal
 import statistics
 import sys
@@ -26,7 +31,7 @@ from typing import Any, Callable
 
 import peers
 import results
-from fleet import PATIENCE_S, ClientGo, Fleet, Ours, OursPausing, OursReleased, Standing, with_options
+from fleet import PATIENCE_S, ClientGo, Fleet, Ours, OursFast, OursOutliving, OursPausing, OursReleased, Standing, with_options
 from interop.electors import Stand, client_go
 from interop.realserver import RESTRICTED, ApiError, RealServer
 from interop.stages_world import SECOND, boot_ns
@@ -43,20 +48,11 @@ class LimitedClientGo(ClientGo):
     command = staticmethod(client_go("elector", "-release-on-cancel", "-request-timeout", "5s"))
 
 
-class OursOutliving(Ours):
-    """Its work goes on without the API server."""
+class UnreleasingClientGo(ClientGo):
+    """The same without ReleaseOnCancel, whose last request keeps the worker alive for 5 s more."""
 
-    kind = "leasehold-outliving"
-
-    def __init__(self, fleet: Fleet, name: str) -> None:
-        if not fleet.candidates:  # nobody else creates the lock
-            fleet.server.request("POST", fleet.server.lease_path(), {"metadata": {"name": fleet.lock, "labels": {"app": "bench"}}})
-            (fleet.folder / "key").write_text("of this benchmark")
-        super().__init__(fleet, name)
-
-    @staticmethod
-    def command(stand: Stand) -> list[Any]:
-        return with_options(Ours.command(stand), "--outlive=1h", "--outlive-key-file", stand.stamps.with_name("key"))
+    kind = "client-go-unreleasing"
+    command = staticmethod(client_go("elector", "-request-timeout", "5s"))
 
 
 class OursInjected(OursReleased):
@@ -64,22 +60,26 @@ class OursInjected(OursReleased):
 
     kind = "leasehold-injected"
 
-    def __init__(self, fleet: Fleet, name: str) -> None:
-        self.address = f"127.0.0.1:{free_port()}"
-        super().__init__(fleet, name)
-
     def command(self, stand: Stand) -> list[Any]:
-        return with_options(super().command(stand), f"--http={self.address}", "--drain-timeout=30s", f"--revision={self.fleet.revision}")
+        return with_options(super().command(stand), "--http=127.0.0.1:0", "--drain-timeout=30s", f"--revision={self.fleet.revision}")
 
     def is_ready(self) -> bool:
+        port = re.search(r"serving on port (\d+)\n", self.text())
+        if not port:
+            return False
         try:
-            with urllib.request.urlopen(f"http://{self.address}/readyz", timeout=1):
+            with urllib.request.urlopen(f"http://127.0.0.1:{port[1]}/readyz", timeout=1):
                 return True
         except OSError:
             return False
 
+    def crash(self) -> None:
+        """The sidecar dies with the machine."""
+        self.helper.kill()
+        super().crash()
 
-KINDS = {kind.kind: kind for kind in (Ours, OursInjected, OursPausing, OursOutliving, LimitedClientGo)}
+
+KINDS = {kind.kind: kind for kind in (Ours, OursInjected, OursPausing, OursOutliving, OursFast, LimitedClientGo, UnreleasingClientGo)}
 STEADY_S = 4  # so long each group has had one worker when a fault begins
 PAUSE_S = 0.3  # a worker without a stamp for longer does not work
 
@@ -144,9 +144,22 @@ class Stage:
 # ---- the faults -----------------------------------------------------------------------------------------------------
 
 
+def dead_leader(stage: Stage) -> int:
+    """the leader dies"""
+    return stage.kill_leaders()
+
+
 def late_answers(stage: Stage) -> int:
-    """answers 2.5 to 4 s late, and the leader dies"""
-    late_s = (4, 2.5, 3)[stage.round % 3]
+    """the leader dies while answers take 2.5 s"""
+    return death_with_late_answers(stage, 2.5)
+
+
+def later_answers(stage: Stage) -> int:
+    """the leader dies while answers take 4 s"""
+    return death_with_late_answers(stage, 4)
+
+
+def death_with_late_answers(stage: Stage, late_s: float) -> int:
     for line in stage.lines():
         line.late_s = {stage.server.port: late_s}
     time.sleep(5 + random.uniform(0, RETRY_S))
@@ -268,8 +281,8 @@ def no_server(stage: Stage) -> int:
     return wait_for(stage.answered_ns, "an answer of the API server", PATIENCE_S)
 
 
-FAULTS = {fault.__name__: fault for fault in (late_answers, hanging_server, busy_server, lost_packets, lost_answers, no_etcd, slow_line, half_open,
-                                              one_frozen, one_slow, no_server)}
+FAULTS = {fault.__name__: fault for fault in (dead_leader, late_answers, hanging_server, lost_packets, lost_answers, no_etcd, no_server, slow_line,
+                                              later_answers, busy_server, half_open, one_frozen, one_slow)}
 
 
 # ---- what the workers did -------------------------------------------------------------------------------------------
@@ -308,6 +321,24 @@ def measure(bench: peers.Bench, fault: Callable[[Stage], int], options: argparse
     return found
 
 
+def play(name: str, options: argparse.Namespace) -> dict[str, list[tuple[float, float]]]:
+    """One row, in a process of its own."""
+    random.seed(f"{options.seed} {name}")
+    with tempfile.TemporaryDirectory(prefix="leasehold-faults-") as folder, RealServer() as server:
+        try:
+            return measure(peers.Bench(options, server, pathlib.Path(folder)), FAULTS[name], options)
+        finally:
+            if options.json:
+                keep_logs(pathlib.Path(folder), pathlib.Path(options.json, "faults", name))
+
+
+def keep_logs(folder: pathlib.Path, kept: pathlib.Path) -> None:
+    shutil.rmtree(kept, ignore_errors=True)
+    kept.mkdir(parents=True)
+    for log in folder.glob("*/*.log"):
+        shutil.copy(log, kept)
+
+
 def summary(name: str, seconds: list[tuple[float, float]]) -> dict[str, Any]:
     without, two = zip(*seconds)
     return {"fault": name, "median_s": round(statistics.median(without), 2), "longest_s": round(max(without), 2), "two_workers_s": round(max(two), 2),
@@ -326,35 +357,36 @@ def main() -> int:
     parser.add_argument("--kinds", type=lambda text: text.split(","), default=list(KINDS), help=",".join(KINDS))
     parser.add_argument("--rounds", type=int, default=3, help="how often each fault is played")
     parser.add_argument("--copies", type=int, default=3, help="groups of each kind, which suffer at once")
+    parser.add_argument("--jobs", type=int, default=(os.cpu_count() or 1) * 3 // 2, help="rows that are played at a time; each needs half a core")
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 32))
-    parser.add_argument("--json", help="a folder for faults.json; see results.py")
+    parser.add_argument("--json", help="a folder for the candidates' logs, and for faults.json; see results.py")
     parser.set_defaults(static=None)
     options = parser.parse_args()
     wanted = options.only.split(",")
     if unknown := set(wanted) - set(FAULTS):
         parser.error(f"--only knows {', '.join(FAULTS)}; found {', '.join(sorted(unknown))}")
-    random.seed(options.seed)
     peers.forget_settings()
     machine = results.machine()
     rows: dict[str, list[dict[str, Any]]] = {kind: [] for kind in options.kinds}
     failed: list[str] = []
     print(f"{machine}; seed {options.seed}; {time.strftime('%Y-%m-%d')}\nseconds without a worker: median (longest)\n")
     print(f"| fault | {' | '.join(rows)} |\n|{'---|' * (1 + len(rows))}", flush=True)
-    with tempfile.TemporaryDirectory(prefix="leasehold-faults-") as folder, RealServer() as server:
-        bench = peers.Bench(options, server, pathlib.Path(folder))
-        for name in wanted:
+    # A forked process would lack the thread of the proxies.
+    with concurrent.futures.ProcessPoolExecutor(options.jobs, multiprocessing.get_context("spawn")) as pool:
+        for name, played in [(name, pool.submit(play, name, options)) for name in wanted]:
             try:
-                found = measure(bench, FAULTS[name], options)
-            except TimeoutError as error:  # the others are worth their time all the same
+                found = played.result()
+            except (OSError, RuntimeError) as error:  # the others are worth their time all the same
                 print(f"{name} failed: {error}", flush=True)
                 failed.append(name)
                 continue
             for kind, seconds in found.items():
                 rows[kind].append(summary(FAULTS[name].__doc__ or name, seconds))
-            print(f"| {' | '.join([FAULTS[name].__doc__ or name, *(cell(row[-1]) for row in rows.values())])} |", flush=True)
+            print(f"| {' | '.join([FAULTS[name].__doc__ or name, *(cell(column[-1]) for column in rows.values())])} |", flush=True)
             if options.json:
                 results.write(options.json, "faults", {"faults": rows}, machine)
-    failed += [f"{kind}, two workers: {row['fault']}" for kind in rows if kind != LimitedClientGo.kind for row in rows[kind] if row["two_workers_s"]]
+    ours = [kind for kind in rows if not issubclass(KINDS[kind], ClientGo)]
+    failed += [f"{kind}, two workers: {row['fault']}" for kind in ours for row in rows[kind] if row["two_workers_s"]]
     if failed:
         print(f"failed: {'; '.join(failed)}")
     return 1 if failed else 0

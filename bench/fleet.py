@@ -47,6 +47,8 @@ class Candidate(stages_world.Program):
         return path
 
     def connected(self):
+        if self.fleet.own_proxies:  # cheaper than a search in /proc
+            return bool(self.proxy.connections)
         return stages_world.connected_to(tree_of(self.process.pid), self.port)
 
     def is_ready(self):
@@ -128,6 +130,29 @@ class OursPausing(Candidate):
     """Its worker is frozen while the API server is away."""
 
     kind = "leasehold-pausing"
+
+
+class OursOutliving(Ours):
+    """Its work goes on without the API server."""
+
+    kind = "leasehold-outliving"
+    options = ("--outlive", "1h")
+
+    def __init__(self, fleet, name):
+        if not fleet.candidates:  # candidates do not create this lock
+            fleet.server.request("POST", fleet.server.lease_path(), {"metadata": {"name": fleet.lock, "labels": {"app": "bench"}}})
+            (fleet.folder / "key").write_text("of this benchmark")
+        super().__init__(fleet, name)
+
+    def command(self, stand):
+        return with_options(Ours.command(stand), *self.options, "--outlive-key-file", self.fleet.folder / "key")
+
+
+class OursFast(OursOutliving):
+    """The setting of docs/failover.md."""
+
+    kind = "leasehold-fast"
+    options = ("--lease-duration", "5s", "--outlive", "1m")
 
 
 def loading(program, *more):

@@ -3,7 +3,7 @@
 
     tests/python bench/herd.py --build build/release [--json FOLDER] [--rounds 8]
 
-Each candidate has a service, a thread and connections of its own, 50 of them share a process; beside them client-go with 50. Time is
+Each candidate has a service, a thread and connections of its own, 50 of them share a process, also with client-go. Time is
 that from the signal to the leader until the next one says that it leads. Writes are the release, the write that takes the lock, and
 those that the server refused, by its own counters.
 """
@@ -21,7 +21,7 @@ from groups import boot_ns
 from interop.realserver import RealServer
 from support.process import wait_for
 
-HERDS = ((OURS, 50), (PEER, 50), (OURS, 500))
+HERDS = ((OURS, 50), (PEER, 50), (OURS, 500), (PEER, 500))
 IN_ONE_PROCESS = 50
 PATIENCE_S = 60
 LOSERS_ANSWERED_S = 1
