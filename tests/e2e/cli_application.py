@@ -123,7 +123,7 @@ class Application(Workers):
         self.works("a")
         for name in "bc":
             self.pod(name, "--revision", "new", "--healthy-after", "1s")
-            wait_for(lambda: "revision new is proven" in (self.folder / f"{name}.log").read_text(), "a proof")
+            wait_for(lambda name=name: "revision new is proven" in (self.folder / f"{name}.log").read_text(), "a proof")
         self.shrinks_to(1170, "term", "home", "proofs")
 
         self.transfer("c")
