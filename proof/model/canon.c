@@ -109,6 +109,7 @@ static void put_own(struct out *o, const struct election *e, const struct electi
     if (!w->stamp_us)
         return;
     put(o, w->purpose);
+    put(o, w->lease_ms);
     put(o, w->epoch == e->writes.epoch);
     put_past(o, w->sent.boot_ns);
     put_version(o, &w->base);
@@ -286,6 +287,10 @@ static void put_process(struct out *o, const struct model_settings *set, const s
         put_name(o, p->named[n], o->nonce);
     if (p->alive)
         put_election(o, &p->e);
+    if (set->lengthen) {
+        put(o, p->e.settings.added_lease_ns);
+        put(o, p->e.requests.was_late);
+    }
     if (set->evidence)
         put_seats(o, p);
     if (p->alive && operator_is_present(set))

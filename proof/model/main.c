@@ -13,7 +13,7 @@ static const char *const fault_names[MODEL_FAULTS] = { "loss",     "late",  "twi
 static const char usage[] = "usage: leasehold-model [--candidates N] [--horizon TICKS] [--faults N] [--menu loss,late,twice,freeze,crash,"
                             "resign,delete,shorten,lengthen,clear,restore,deploy,cut,name,withdraw,note]\n"
                             "                       [--same-identity] [--mixed] [--slow] "
-                            "[--outlive] [--evidence] [--cut-off] [--local-lock] [--skew] [--jitter] [--authors] "
+                            "[--outlive] [--evidence] [--cut-off] [--lengthen] [--local-lock] [--skew] [--jitter] [--authors] "
                             "[--distinct] [--states-max N] [--states-min N]\n"
                             "A tick is half a second. A kind of fault in the menu may happen --faults times, all kinds together as often;\n"
                             "with a 1 after its name, as in cut1, it may happen once;\n"
@@ -21,6 +21,7 @@ static const char usage[] = "usage: leasehold-model [--candidates N] [--horizon 
                             "--outlive: work may outlive an outage, by the promises of heirs, for two leases;\n"
                             "--evidence: with --outlive, a withdrawn seat or term shortens the wait;\n"
                             "--cut-off: with --outlive, the first leader has one heir, and stays cut off;\n"
+                            "--lengthen: with --outlive, the server was slow, so terms begin with a lease that is 2 s longer;\n"
                             "--authors: the server says who wrote the record, as metadata.managedFields does;\n"
                             "--distinct: two states are two also where only the names of alike candidates have changed places;\n"
                             "exit code 0: nothing broken; 1: something is, with the moves that lead there; 2: bad usage or no memory;\n"
@@ -128,6 +129,8 @@ static bool take(int argc, char **argv, struct run *run)
             run->set.evidence = true;
         } else if (strcmp(argv[i], "--cut-off") == 0) {
             run->set.cut_off = true;
+        } else if (strcmp(argv[i], "--lengthen") == 0) {
+            run->set.lengthen = true;
         } else if (strcmp(argv[i], "--slow") == 0) {
             run->set.slow = true;
         } else if (strcmp(argv[i], "--skew") == 0) {
@@ -144,6 +147,8 @@ static bool take(int argc, char **argv, struct run *run)
     run->set.election = small_settings(run->set.skew, run->jitter);
     if (run->set.outlive)
         run->set.election.outlive_ns = 2 * run->set.election.lease_duration_ns;
+    if (run->set.lengthen)
+        run->set.election.slow_lease_ns = run->set.election.lease_duration_ns + 2 * NS_PER_S;
     run->set.election.author = run->authors ? MODEL_BY_LEASEHOLD : 0;
     return take_menu(run);
 }

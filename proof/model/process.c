@@ -114,6 +114,7 @@ void model_process_begin(const struct model_settings *set, struct model_state *s
     if (set->mixed && who == set->candidates - 1)
         settings.lease_duration_ns = settings.judged_lease_ns = 2 * settings.lease_duration_ns;
     election_init(&p->e, &settings, ELECTION_ROLE_CANDIDATE, name, ++s->nonces << 16, longest);
+    p->e.requests.was_late = set->lengthen;
     p->witness = (struct witness){
         .nonce = p->e.nonce, .lease_ns = settings.lease_duration_ns, .rate_error_ppm = settings.rate_error_ppm, .outlives = set->outlive
     };

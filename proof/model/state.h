@@ -102,6 +102,7 @@ struct model_settings {
     bool local_lock;    /* a process that starts in a place inherits from those that ended there, if the local lock is free */
     bool distinct;      /* two states count as different even if only equal candidates have changed places */
     bool slow;          /* requests may take as long as the election allows */
+    bool lengthen;      /* with outlive: each process begins as if the server had been too slow for its lease */
     bool mixed;         /* the last candidate has twice the lease duration of the others */
     bool outlive;       /* work may outlive an outage, see promises.c */
     bool evidence;      /* withdrawals shorten the long wait, see evidence.c */

@@ -377,6 +377,18 @@ static model_verdict check_exclusive(const struct model_settings *set, const str
     return workers > 1 ? "two workers run at once" : NULL;
 }
 
+/* An heir that receives the record now waits for the short lease in it. */
+static model_verdict check_covered(const struct model_settings *set, const struct model_state *s)
+{
+    for (int i = 0; i < set->candidates; i++) {
+        const struct model_process *p = &s->process[i];
+        bool holds_lock = p->work.running && s->writer && s->writer == p->e.nonce;
+        if (holds_lock && p->work.kill_ns - model_clock(set, s, i) > s->writer_ms * NS_PER_MS)
+            return "a worker may run for longer than the lease in its record";
+    }
+    return NULL;
+}
+
 model_verdict model_apply(const struct model_settings *set, struct model_state *s, struct model_move move, bool *ret_random)
 {
     struct election_event event;
@@ -395,5 +407,7 @@ model_verdict model_apply(const struct model_settings *set, struct model_state *
         broken = operator_check_waits(set, s);
     if (!broken)
         broken = evidence_check(set, s);
+    if (!broken && set->lengthen)
+        broken = check_covered(set, s);
     return broken ? broken : check_exclusive(set, s);
 }

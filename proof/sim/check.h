@@ -65,6 +65,7 @@ struct ledger_entry {
     int64_t inherited_at;                  /* when it received the record of its predecessor, as its first one; 0: never */
     struct testimony writes[CHECK_WRITES]; /* a ring of its last ones */
     uint32_t write_count;
+    int64_t slow_lease_ns;           /* the short lease in its last applied write, if a slow server has made it longer; else 0 */
     int64_t long_lease_ns;           /* in its last applied write, if that names heirs; else 0 */
     int64_t promised_at, unasked_ns; /* as an heir: its last promise, and for how long it has promised without contact to the server */
     int64_t applied_at;              /* when its last write was applied */
@@ -119,6 +120,7 @@ struct check_counts {
     uint64_t elections; /* terms that started */
     uint64_t faults;
     uint64_t gaps;                      /* in the work */
+    uint64_t lengthened, shortened;     /* how often a leader has written the lease for a slow server, and its own again in that term */
     uint64_t long_gaps[GAP_EXCEPTIONS]; /* how many of them have needed each exception */
     int64_t worst_heal_ns;              /* the longest time from the end of all faults to a leader */
     int64_t worst_heal_part;            /* the same in thousandths of the allowed time */

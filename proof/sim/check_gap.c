@@ -32,8 +32,9 @@ static bool lives(const struct judge *j, int who)
 static bool is_long_ago(const struct judge *j, const struct ledger_entry *l, int64_t since)
 {
     const struct gap *g = &j->gap;
-    int64_t plain_ns = g->mark.released && !g->is_edited ? 0 : time_max(l->lease_ns, g->edited_lease_ns);
-    int64_t bound_ns = plain_ns + l->lease_ns + SLACK_RETRIES * l->retry_ns;
+    int64_t short_ns = time_max(l->lease_ns, time_min(time_from_ms(g->mark.heir_lease_ms), GAP_SLOW_LEASE_NS));
+    int64_t plain_ns = g->mark.released && !g->is_edited ? 0 : time_max(short_ns, g->edited_lease_ns);
+    int64_t bound_ns = plain_ns + short_ns + SLACK_RETRIES * l->retry_ns;
     return j->now > time_max(since, time_max(g->worked_at, g->changed_at)) + bound_ns + bound_ns / PPM * l->rate_error_ppm;
 }
 
@@ -205,6 +206,10 @@ static void note_process(struct judge *j, const struct fact *f)
     case FACT_PROCESS:
         p->able_at = f->at;
         break;
+    case FACT_STARTED:
+    case FACT_RESUMED:
+        p->led_at = f->at;
+        break;
     case FACT_HINDERED: /* within a lease, a request times out, and a silent watch is noticed */
         p->hindered_at = f->at;
         if (j->gap.is_edited && l->witness.newest < j->gap.edited_version)
@@ -297,6 +302,15 @@ static void note_write(struct judge *j, const struct fact *f)
     g->watching = UINT64_MAX;
 }
 
+/* The bound follows the lease in the record. So a leader must return to its own lease soon after its last fault. */
+static void judge_slow_lease(struct judge *j, int who)
+{
+    const struct gap_process *p = &j->gap.process[who];
+    int64_t well_ns = j->ledger[who].applied_at - time_max(p->able_at, p->led_at);
+    if (j->ledger[who].slow_lease_ns && well_ns > GAP_SLOW_LEASE_NS)
+        check_fail(j, CHECK_GAP, who, "process %d still writes the lease for a slow server after %.3f s", who, (double)well_ns / 1e9);
+}
+
 void check_gap(struct judge *j, const struct fact *f)
 {
     struct gap *g = &j->gap;
@@ -316,8 +330,10 @@ void check_gap(struct judge *j, const struct fact *f)
     case FACT_TIME:
         g->excused = GAP_NONE;
         for (int i = 0; i < j->work_count; i++)
-            if (j->leads[j->work[i].who])
+            if (j->leads[j->work[i].who]) {
                 note_peers(j, j->work[i].who);
+                judge_slow_lease(j, j->work[i].who);
+            }
         if (j->work_count == 0)
             judge_gap(j);
         break;

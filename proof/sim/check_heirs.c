@@ -21,7 +21,8 @@ void check_heirs(struct judge *j, const struct fact *f)
     if (f->flag && f->at - l->promised_at < l->renew_ns)
         l->unasked_ns += f->at - l->promised_at;
     l->promised_at = f->at;
-    if (l->unasked_ns > l->lease_ns + l->renew_ns)
+    int64_t short_ns = time_max(l->lease_ns, time_min(time_from_ms(known->mark.heir_lease_ms), GAP_SLOW_LEASE_NS));
+    if (l->unasked_ns > short_ns + l->renew_ns)
         check_fail_timed(j, CHECK_HEIRS, f->who, "process %d has promised for %.3f s without news of the lock, and has not asked for any",
                          f->who, (double)l->unasked_ns / 1e9);
 }

@@ -5,12 +5,12 @@
 
 int64_t ledger_valid_until(const struct ledger_entry *l)
 {
-    return l->sent_at + witness_shortest(time_max(l->lease_ns, l->long_lease_ns), l->rate_error_ppm);
+    return l->sent_at + witness_shortest(time_max(time_max(l->lease_ns, l->slow_lease_ns), l->long_lease_ns), l->rate_error_ppm);
 }
 
 int64_t ledger_reserved_until(const struct ledger_entry *l)
 {
-    return l->applied_at + witness_shortest(l->lease_ns, l->rate_error_ppm);
+    return l->applied_at + witness_shortest(time_max(l->lease_ns, l->slow_lease_ns), l->rate_error_ppm);
 }
 
 /* Camel's elector continues under an old record that has its name, and does not write first. So the last write of its previous run
@@ -58,6 +58,17 @@ static void begin(struct judge *j, const struct fact *f)
     j->request_count[f->who] = 0;
 }
 
+static void note_slow_lease(struct judge *j, struct ledger_entry *l, const struct fact *f)
+{
+    if (f->purpose == ELECTION_RELEASE) /* a call of is_leading that began before it still has the deadline of the term */
+        return;
+
+    bool is_slow = f->after->mark.heir_lease_ms * NS_PER_MS == GAP_SLOW_LEASE_NS && l->lease_ns < GAP_SLOW_LEASE_NS;
+    j->counts.lengthened += is_slow && !l->slow_lease_ns;
+    j->counts.shortened += !is_slow && l->slow_lease_ns && f->purpose == ELECTION_RENEW;
+    l->slow_lease_ns = is_slow ? GAP_SLOW_LEASE_NS : 0;
+}
+
 static void applied(struct judge *j, const struct fact *f)
 {
     struct ledger_entry *l = &j->ledger[f->who];
@@ -69,6 +80,7 @@ static void applied(struct judge *j, const struct fact *f)
     l->displaced = LIMIT_NONE;
     memset(l->taken_by, 0, sizeof l->taken_by);
     l->nonce = f->after->mark.nonce;
+    note_slow_lease(j, l, f);
     l->long_lease_ns = f->after->mark.heir[0] ? f->after->mark.duration_ms * 1000000 : 0;
     if (f->purpose == ELECTION_ACQUIRE)
         l->first_version = f->version.resource_version;

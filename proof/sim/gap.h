@@ -4,6 +4,9 @@
 
 #include "sim/fact.h"
 
+/* A shorter lease becomes this long while the server is slow. */
+#define GAP_SLOW_LEASE_NS (15 * NS_PER_S)
+
 /* "The three" are the last leader and the heirs in its last record. Each of them needs one of the first five, and the first one counts. */
 enum gap_exception {
     GAP_NONE = 0,
@@ -21,6 +24,7 @@ enum gap_exception {
 struct gap_process {
     int64_t hindered_at;
     int64_t able_at;       /* from then on it campaigns, and has recovered from all faults */
+    int64_t led_at;        /* when its last term began or resumed */
     int64_t hears_at;      /* from then on no message between it and another candidate was lost */
     int64_t follows_since; /* when it first received a record of the leader `follows` */
     uint64_t follows, followed_version;

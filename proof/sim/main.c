@@ -206,6 +206,9 @@ static void report(const struct check_counts *c, const struct tally *t)
            (double)c->longest_double_ns / 1e9);
     printf("a store that checks tokens took %llu writes of work and refused %llu late ones\n", (unsigned long long)c->stored,
            (unsigned long long)c->refused);
+    if (c->lengthened)
+        printf("leases lengthened for a slow server: %llu, shortened again within the term: %llu\n", (unsigned long long)c->lengthened,
+               (unsigned long long)c->shortened);
     for (int i = 0; i < CHECK_NAMES; i++)
         if (c->violations[i])
             printf("broken: %s, %llu times\n", check_name((enum check_name)i), (unsigned long long)c->violations[i]);

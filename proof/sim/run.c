@@ -108,6 +108,8 @@ static void add_counts(struct check_counts *to, const struct check_counts *c)
     for (int i = 0; i < GAP_EXCEPTIONS; i++)
         to->long_gaps[i] += c->long_gaps[i];
     to->gaps += c->gaps;
+    to->lengthened += c->lengthened;
+    to->shortened += c->shortened;
     to->double_ns += c->double_ns;
     if (c->longest_double_ns > to->longest_double_ns)
         to->longest_double_ns = c->longest_double_ns;
@@ -161,7 +163,8 @@ static int64_t liveness_bound(const struct world *w)
         if (w->process[i].alive && s->retry_period_ns * s->jitter_percent / 100 > retry)
             retry = s->retry_period_ns * s->jitter_percent / 100;
     }
-    int64_t bound = late + 2 * w->longest_wait_ns + 2 * w->longest_lease_ns + 5 * retry;
+    int64_t lease_ns = time_max(w->longest_lease_ns, w->group[0].judge.counts.lengthened ? GAP_SLOW_LEASE_NS : 0);
+    int64_t bound = late + 2 * w->longest_wait_ns + 2 * lease_ns + 5 * retry;
     bound += bound / 1000000 * 2 * w->setup.settings.rate_error_ppm; /* some clocks run slow */
     if (w->menu.has[MENU_RESIGN])
         bound += 24 * SIM_S;

@@ -104,7 +104,7 @@ static void on_read(struct election *e, leasehold_time now, const struct electio
         term_missed(e, now, event_led_to_read, update);
 }
 
-static void on_read_failed(struct election *e, leasehold_time now, const struct election_event *event)
+static void on_read_failed(struct election *e, leasehold_time now, const struct election_event *event, struct election_update *update)
 {
     need_read(e, e->requests.reading);
     e->requests.reading = ELECTION_READ_NONE;
@@ -115,6 +115,10 @@ static void on_read_failed(struct election *e, leasehold_time now, const struct 
     if (waits_for_holder && event->failure != ELECTION_FAILURE_REFUSED)
         need_read(e, ELECTION_READ_MUST);
 
+    bool took_longest = now.boot_ns - e->requests.read_sent.boot_ns >= e->settings.lease_duration_ns / 4 * 3;
+    bool needs_leader = e->state == ELECTION_CANDIDATE && time_reached_by_all(now, e->observed.wait_until);
+    if (took_longest && needs_leader && e->observed.watch_up) /* the watch shows that the server is there */
+        update->warning = ELECTION_WARNING_TOO_SLOW;
     e->requests.read_after_ns = retry_backoff(e, now, e->requests.read_sent, event->failure, event->retry_after_ns);
 }
 
@@ -306,7 +310,7 @@ static void on_event(struct election *e, leasehold_time now, const struct electi
         break;
     case ELECTION_READ_FAILED:
         if (e->requests.reading)
-            on_read_failed(e, now, event);
+            on_read_failed(e, now, event, update);
         break;
     case ELECTION_WATCHED:
         if (e->state != ELECTION_NEW)
@@ -420,6 +424,7 @@ void election_step(struct election *e, leasehold_time now, const struct election
     if (e->writes.ours || !term_renews(e))
         e->term.restore_by_ns = 0;
 
+    slow_adapt(e, now, event, update);
     report_leader(e, now, update);
     schedule_next(e, now, event->kind == ELECTION_WRITE_ALLOWED ? event : NULL, update);
 

@@ -206,6 +206,8 @@ enum election_warning {
     ELECTION_WARNING_LONG_LEASE, /* the holder's lease duration is longer than ours: waiting that long */
     /* Something between us and the server changed the field `rewritten` of our record. So the write does not count. */
     ELECTION_WARNING_REWRITTEN,
+    ELECTION_WARNING_TOO_SLOW,   /* answers keep coming too late to begin a term */
+    ELECTION_WARNING_LENGTHENED, /* the term begins with settings.slow_lease_ns */
     ELECTION_WARNINGS
 };
 
@@ -249,7 +251,8 @@ struct election_own_write {
     leasehold_time sent;
     /* The version that it replaces; without uid and version for a create. Once its record was seen: the version in which it was seen. */
     struct record_version base;
-    uint32_t epoch; /* election_writes.epoch when it was sent */
+    uint32_t epoch;   /* election_writes.epoch when it was sent */
+    int32_t lease_ms; /* the short one, if its record names heirs */
 };
 
 /* The last holder that we have seen. An edit of the lock does not change this. */
@@ -315,6 +318,7 @@ struct election_requests {
     uint32_t writing_slot; /* index in writes.unanswered[] of the write under way */
     bool awaits_turn;      /* wants_turn was set, and ELECTION_WRITE_ALLOWED has not come yet */
     bool slow_writes;      /* the last write took longer than the patience; so the next slow one is not mistaken for a hanging connection */
+    bool was_late;         /* since the last term began or resumed, a write was acknowledged too late for that */
     leasehold_time read_sent;
     int64_t write_heard_ns; /* CLOCK_BOOTTIME of the last ELECTION_WRITE_PROGRESS */
     int64_t round_trip_ns;  /* of the last answered request; 0: none yet */

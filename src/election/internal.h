@@ -108,6 +108,11 @@ bool outlive_may_create(const struct election *e);
 /* Handles ELECTION_HEIRS, ELECTION_PROMISE_WANTED and ELECTION_PROMISED. */
 void promise_event(struct election *e, leasehold_time now, const struct election_event *event, struct election_update *update);
 
+/* ---- slow.c: a longer lease while the server is slow ---- */
+
+/* Lengthens the lease in e->settings, or makes it short again. Call it after each event. It never becomes longer while work runs. */
+void slow_adapt(struct election *e, leasehold_time now, const struct election_event *event, const struct election_update *update);
+
 /* ---- schedule.c: what next, and when? ---- */
 
 /* Plans the next requests, and sets the next deadline. `turn` is the event if it is ELECTION_WRITE_ALLOWED, else NULL. */

@@ -71,7 +71,8 @@ int64_t election_unreleased_lease(const struct election *e)
     const struct record *r = &e->observed.record;
     if (record_is_held_by(r, e->nonce) && r->mark.heir[0])
         return election_recorded_lease(e);
-    return e->outlive.named[0] ? election_settings_long_lease_ns(&e->settings) : e->settings.lease_duration_ns;
+    int64_t short_ns = time_max(e->settings.lease_duration_ns, time_from_ms(e->writes.acknowledged.lease_ms));
+    return e->outlive.named[0] ? election_settings_long_lease_ns(&e->settings) : short_ns;
 }
 
 leasehold_time election_acquire_at(const struct election *e)

@@ -16,6 +16,7 @@ struct election_settings election_settings_default(void)
         .retry_period_ns = 2 * NS_PER_S,
         .kill_margin_ns = 500 * NS_PER_MS,
         .foreign_lease_ns = 60 * NS_PER_S,
+        .slow_lease_ns = 15 * NS_PER_S,
         .stamp_unit_us = 1,
         .rate_error_ppm = PPM / 100,
         .jitter_percent = 120,

@@ -37,6 +37,8 @@ struct election_settings {
     int64_t outlive_ns;
     /* Limits the long lease that we write, in whole seconds. 0: no limit. It shortens no wait: other leaders may have no such limit. */
     int64_t long_lease_max_ns;
+    int64_t slow_lease_ns;  /* with heirs, a shorter lease becomes this long while the server is slow; see slow.c */
+    int64_t added_lease_ns; /* how much of lease_duration_ns is there only for this reason */
     /* How long to retry a release that also records a result, which other candidates must not miss. 0: it records none. */
     int64_t release_limit_ns;
     int64_t loading_delay_ns; /* the work is not prepared: other candidates go first at a free lock, by this time */

@@ -58,8 +58,11 @@ void term_renewed(struct election *e, leasehold_time now, struct election_update
     struct election_own_write *w = &e->writes.acknowledged;
     bool campaigns = e->state == ELECTION_CANDIDATE && now.boot_ns >= e->leaving.hold_until_ns;
     bool acquired = w->purpose == ELECTION_ACQUIRE;
+    bool is_sent_in_pause = e->state == ELECTION_PAUSED && w->sent.boot_ns >= e->term.stop_at.boot_ns;
     w->purpose = ELECTION_RENEW; /* if the term ends, the same write must not begin another one */
 
+    if (w->lease_ms < e->settings.lease_duration_ns / NS_PER_MS) /* the lease has become longer since it was sent */
+        return;
     if (term_renews(e)) {
         term_extend(e, w->sent, update);
     } else if (campaigns && acquired && is_fresh(e, now, w->sent)) {
@@ -78,6 +81,13 @@ void term_renewed(struct election *e, leasehold_time now, struct election_update
         update->resumed = true;
         update->token = e->term.token;
     }
+
+    bool is_late = !term_renews(e) && ((campaigns && acquired) || is_sent_in_pause);
+    if (is_late && e->requests.was_late)
+        update->warning = ELECTION_WARNING_TOO_SLOW;
+    if ((update->started_leading || update->resumed) && e->settings.added_lease_ns)
+        update->warning = ELECTION_WARNING_LENGTHENED;
+    e->requests.was_late = !term_renews(e) && (is_late || e->requests.was_late);
 }
 
 static void stop(struct election *e, leasehold_time now, enum election_state next, enum election_reason reason,

@@ -13,9 +13,9 @@ bool writes_is_named(const struct election *e, const struct record *r)
 
 /* Returns true when the record is as we would write it. An admission webhook or an operator may have made the lease duration longer. Then
  * other candidates only wait longer. */
-static bool is_intact(const struct election *e, const struct record *r)
+static bool is_intact(const struct election *e, const struct election_own_write *w, const struct record *r)
 {
-    int64_t duration_ms = (r->mark.heir[0] ? election_settings_long_lease_ns(&e->settings) : e->settings.lease_duration_ns) / NS_PER_MS;
+    int64_t duration_ms = r->mark.heir[0] ? election_settings_long_lease_ns(&e->settings) / NS_PER_MS : w->lease_ms;
     bool is_long_enough = r->duration_ms >= duration_ms && r->mark.duration_ms >= duration_ms;
     bool mark_fits = r->transitions == r->mark.transitions && !r->mark.released;
     return is_long_enough && mark_fits && r->rest == 0;
@@ -35,13 +35,13 @@ static const struct election_own_write *with_stamp(const struct election *e, int
 
 const struct election_own_write *writes_like(const struct election *e, const struct record *r, const struct record_version *version)
 {
-    /* It names this process, and is as we would write it. */
-    if (!writes_is_named(e, r) || !is_intact(e, r))
-        return NULL;
-
     /* It has the timestamp of one of our writes, and is in the object for which that write was meant. */
     const struct election_own_write *w = with_stamp(e, r->renew_us);
     if (!w || (w->base.uid[0] && strcmp(w->base.uid, version->uid) != 0))
+        return NULL;
+
+    /* It names this process, and is as we have written it. */
+    if (!writes_is_named(e, r) || !is_intact(e, w, r))
         return NULL;
 
     /* In a shared object, a write that acquires can have the timestamp of a forgotten renewal. Only the renewal has a token. */
@@ -69,7 +69,8 @@ const struct election_own_write *writes_find(const struct election *e, leasehold
      * the lease of that write is over, and our term, which promises can extend. */
     if (version->author)
         return edit_by_other(e, version) ? NULL : w;
-    leasehold_time end = time_after(w->sent, election_settings_kill_ns(&e->settings));
+    int64_t missing_ns = time_max(e->settings.lease_duration_ns - time_from_ms(w->lease_ms), 0);
+    leasehold_time end = time_after(w->sent, time_max(election_settings_kill_ns(&e->settings) - missing_ns, 0));
     return time_reached_by_any(now, term_renews(e) ? time_later(end, e->term.kill_at) : end) ? NULL : w;
 }
 
@@ -81,7 +82,7 @@ const char *writes_difference(const struct election *e, const struct election_ow
         return "renew time";
     if (writes_is_named(e, r) && r->transitions != r->mark.transitions)
         return "transitions";
-    if (r->duration_ms < e->settings.lease_duration_ns / NS_PER_MS)
+    if (r->duration_ms < w->lease_ms)
         return "lease duration";
     return "mark of the term";
 }
@@ -195,10 +196,9 @@ static uint32_t free_slot(struct election *e)
     return oldest;
 }
 
-static void fill_record(struct election *e, int64_t stamp_us, enum election_purpose purpose, struct record *r)
+static void fill_record(struct election *e, int64_t stamp_us, int64_t duration_ms, enum election_purpose purpose, struct record *r)
 {
     const struct record *known = &e->observed.record;
-    int64_t duration_ms = e->settings.lease_duration_ns / NS_PER_MS;
     if (purpose == ELECTION_RELEASE) {
         record_released(r, known, stamp_us, e->nonce, duration_ms, e->term.token);
         return;
@@ -250,10 +250,14 @@ static void begin_epoch(struct election *e)
 void writes_send(struct election *e, leasehold_time now, enum election_purpose purpose, struct election_write *write)
 {
     int64_t stamp_us = next_stamp(e, now);
+    /* The work cannot be given an earlier deadline. So the lease for a slow server stays in the record until the usual one covers it. */
+    leasehold_time covered = time_after(now, election_settings_kill_ns(&e->settings));
+    bool is_covered = !election_has_work(e) || time_reached_by_all(covered, e->term.kill_at);
+    int32_t lease_ms = (int32_t)(time_max(e->settings.lease_duration_ns, is_covered ? 0 : e->settings.slow_lease_ns) / NS_PER_MS);
     write->kind = e->observed.version.resource_version == 0 ? ELECTION_WRITE_CREATE : ELECTION_WRITE_REPLACE;
     write->purpose = purpose;
     write->base = e->observed.version;
-    fill_record(e, stamp_us, purpose, &write->record);
+    fill_record(e, stamp_us, lease_ms, purpose, &write->record);
 
     /* In a shared object, writes of other groups make newer versions. So there we could not release again after a failure. */
     if (purpose == ELECTION_RELEASE && !e->settings.shared_object)
@@ -262,6 +266,6 @@ void writes_send(struct election *e, leasehold_time now, enum election_purpose p
     e->requests.writing = ELECTION_WRITE_SENT;
     e->requests.writing_slot = free_slot(e);
     e->writes.unanswered[e->requests.writing_slot] = (struct election_own_write){
-        .stamp_us = stamp_us, .purpose = purpose, .sent = now, .base = e->observed.version, .epoch = e->writes.epoch
+        .stamp_us = stamp_us, .purpose = purpose, .sent = now, .base = e->observed.version, .epoch = e->writes.epoch, .lease_ms = lease_ms
     };
 }

@@ -161,7 +161,7 @@ static void report_warning(leasehold_group *g, const struct election_update *u)
     char text[MESSAGE_MAX], lease[SETTING_DURATION_MAX], wait[SETTING_DURATION_MAX], recorded[SETTING_DURATION_MAX];
     const struct election *e = &g->election;
     int64_t wait_ns = time_max(election_expires_at(e).boot_ns - election_known_at(e).boot_ns, 0);
-    setting_duration_text(election_settings(e)->lease_duration_ns, lease);
+    setting_duration_text(election_settings(e)->lease_duration_ns - election_settings(e)->added_lease_ns, lease);
     setting_duration_text(wait_ns / NS_PER_MS * NS_PER_MS, wait);
     setting_duration_text(election_recorded_lease(e), recorded);
     const char *kind = g->lock_kind, *space = g->namespace_, *name = g->lock_name;
@@ -198,6 +198,12 @@ static void report_warning(leasehold_group *g, const struct election_update *u)
                  "something on the way to the server, such as an admission webhook, changed the %s in our record in %s %s/%s: this "
                  "candidate cannot lead until that object is excluded from it",
                  u->rewritten, kind, space, name);
+        break;
+    case ELECTION_WARNING_TOO_SLOW:
+        snprintf(text, sizeof text, "no term can begin: the API server answers too slowly for lease-duration %s; raise that option", lease);
+        break;
+    case ELECTION_WARNING_LENGTHENED:
+        snprintf(text, sizeof text, "the API server was slow or failed: the lease is %s instead of %s until it is quick", recorded, lease);
         break;
     case ELECTION_WARNING_NONE:
     case ELECTION_WARNINGS:

@@ -30,6 +30,11 @@ search --outlive --evidence --authors --horizon 10 --faults 1 --menu crash --loc
 search --outlive --evidence --authors --horizon 8 --faults 2 --menu withdraw1,note1
 search --outlive --evidence --authors --horizon 3 --faults 3 --menu withdraw1,note1,late1
 search --outlive --evidence --authors --horizon 8 --faults 1 --menu withdraw --cut-off --candidates 3
+# The lease for a slow server, and the way back to the usual one.
+search --outlive --lengthen --authors --horizon 8 --faults 1 --menu cut
+search --outlive --lengthen --authors --horizon 12 --faults 1 --menu loss
+search --outlive --lengthen --authors --horizon 12 --faults 1 --menu late
+search --outlive --lengthen --authors --horizon 11 --faults 1 --menu crash
 # A lease is 8 ticks long, so that each of these goes past the end of one.
 search --candidates 3 --horizon 12 --faults 0
 search --candidates 3 --horizon 10 --faults 1 --menu loss

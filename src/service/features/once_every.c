@@ -56,7 +56,7 @@ void once_every_job_ended(leasehold_group *g, struct once_every *t, enum once_ev
         return;
 
     struct election_settings settings = *election_settings(&g->election);
-    settings.release_limit_ns = once_every_record_limit_ns(t, settings.lease_duration_ns);
+    settings.release_limit_ns = once_every_record_limit_ns(t, settings.lease_duration_ns - settings.added_lease_ns);
     election_set_settings(&g->election, &settings);
 }
 

@@ -1,0 +1,98 @@
+/* A short lease on a slow server (src/election/slow.c). */
+#include "fixture.h"
+
+/* A line of a trace is a sentence. */
+// clang-format off
+
+static const struct record released = { .kind = RECORD_EMPTIED, .mark = { .present = true, .released = true } };
+
+static struct election_settings short_lease(int64_t outlive_s)
+{
+    struct election_settings s = election_settings_default();
+    s.lease_duration_ns = 5 * SECOND;
+    s.renew_deadline_ns = 3 * SECOND;
+    s.retry_period_ns = SECOND;
+    s.outlive_ns = outlive_s * SECOND;
+    election_settings_complete(&s);
+    return s;
+}
+
+#define SHORT(outlive_s) STAGE("a"); S->e.settings = short_lease(outlive_s)
+#define writes_lease(seconds) assert_int_equal(S->write.record.duration_ms, (seconds) * INT64_C(1000))
+
+static void a_term_begins_with_a_longer_lease_which_ends_when_the_server_is_quick(void **state)
+{
+    SHORT(60);
+    AT (0) { begins(); watch_stands(); }
+    AT (2.5) { reads(released, 10); writes_lease(15); }
+    AT (5) { acknowledged(11); starts_leading(11); warns(ELECTION_WARNING_LENGTHENED); }
+    AT (5) { acknowledged(12); }
+
+    for (int second = 6; second <= 20; second++) {
+        int64_t kill_ns = S->e.term.kill_at.boot_ns;
+        AT (second) { clock_ticks(); writes_lease(second < 15 ? 15 : 5); acknowledged(10 + (uint64_t)second); still_leads(); }
+        assert_true(S->e.term.kill_at.boot_ns >= kill_ns);
+    }
+    leads_until(23);
+}
+
+static void no_term_counts_from_a_write_with_the_short_lease(void **state)
+{
+    SHORT(60);
+    AT (0) { begins(); watch_stands(); reads(released, 10); writes_lease(5); }
+    AT (1.4) { write_times_out(); asks_read(); }
+    AT (3.9) { reads_own(11); starts_nothing(); asks_write(ELECTION_ACQUIRE, 11); writes_lease(15); }
+    AT (6.4) { acknowledged(12); starts_leading(12); }
+}
+
+static void a_standby_keeps_its_settings_while_the_lock_is_held(void **state)
+{
+    struct record held = stage_marked("b", 5, 0);
+    SHORT(60);
+    AT (0) { begins(); watch_stands(); }
+    AT (2.5) { reads(held, 10); }
+    assert_int_equal(election_settings(&S->e)->renew_deadline_ns, 3 * SECOND);
+}
+
+static void a_paused_term_resumes_with_the_longer_lease(void **state)
+{
+    SHORT(60);
+    AT (0) { begins(); watch_stands(); reads(released, 10); acknowledged(11); starts_leading(11); }
+    AT (3) { clock_ticks(); work_pauses(); asks_read(); }
+    AT (5.5) { reads_own(11); resumes_nothing(); writes_lease(15); }
+    AT (8) { acknowledged(12); resumes(); }
+}
+
+static void without_heirs_or_with_a_brief_long_lease_it_only_warns(void **state)
+{
+    for (int outlive_s = 0; outlive_s <= 15; outlive_s += 15) {
+        SHORT(outlive_s);
+        AT (0) { begins(); watch_stands(); }
+        AT (2.5) { reads(released, 10); writes_lease(5); }
+        AT (5) { acknowledged(11); starts_nothing(); warns(ELECTION_WARNING_NONE); writes_lease(5); }
+        AT (7.5) { acknowledged(12); starts_nothing(); warns(ELECTION_WARNING_TOO_SLOW); }
+    }
+}
+
+static void it_warns_if_only_the_watch_is_answered(void **state)
+{
+    SHORT(0);
+    AT (0) { begins(); }
+    AT (3.75) { read_times_out(); warns(ELECTION_WARNING_NONE); watch_stands(); }
+    AT (7.5) { read_times_out(); warns(ELECTION_WARNING_TOO_SLOW); }
+}
+
+// clang-format on
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_term_begins_with_a_longer_lease_which_ends_when_the_server_is_quick),
+        cmocka_unit_test(no_term_counts_from_a_write_with_the_short_lease),
+        cmocka_unit_test(a_standby_keeps_its_settings_while_the_lock_is_held),
+        cmocka_unit_test(a_paused_term_resumes_with_the_longer_lease),
+        cmocka_unit_test(without_heirs_or_with_a_brief_long_lease_it_only_warns),
+        cmocka_unit_test(it_warns_if_only_the_watch_is_answered),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
