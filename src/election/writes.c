@@ -252,7 +252,7 @@ void writes_send(struct election *e, leasehold_time now, enum election_purpose p
     int64_t stamp_us = next_stamp(e, now);
     /* The work cannot be given an earlier deadline. So the lease for a slow server stays in the record until the usual one covers it. */
     leasehold_time covered = time_after(now, election_settings_kill_ns(&e->settings));
-    bool is_covered = !election_has_work(e) || time_reached_by_all(covered, e->term.kill_at);
+    bool is_covered = purpose != ELECTION_RENEW || time_reached_by_all(covered, e->term.kill_at);
     int32_t lease_ms = (int32_t)(time_max(e->settings.lease_duration_ns, is_covered ? 0 : e->settings.slow_lease_ns) / NS_PER_MS);
     write->kind = e->observed.version.resource_version == 0 ? ELECTION_WRITE_CREATE : ELECTION_WRITE_REPLACE;
     write->purpose = purpose;
