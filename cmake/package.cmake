@@ -44,14 +44,15 @@ foreach(package library:libleasehold${LEASEHOLD_SONAME} dev:libleasehold-dev too
   install(FILES ${PROJECT_SOURCE_DIR}/packaging/copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/${name} COMPONENT ${component}
     EXCLUDE_FROM_ALL)
 endforeach()
-# Side by side as in the tree, so that what README and messages name is found there, and links between them work.
-set(documents ${CMAKE_INSTALL_DATADIR}/doc/leasehold)
-install(FILES ${PROJECT_SOURCE_DIR}/README.md DESTINATION ${documents} COMPONENT tools EXCLUDE_FROM_ALL)
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs ${PROJECT_SOURCE_DIR}/deploy DESTINATION ${documents} COMPONENT tools EXCLUDE_FROM_ALL)
-set(documents ${CMAKE_INSTALL_DATADIR}/doc/libleasehold-dev)
-install(FILES ${PROJECT_SOURCE_DIR}/docs/library.md DESTINATION ${documents}/docs COMPONENT dev EXCLUDE_FROM_ALL)
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs/reference DESTINATION ${documents}/docs COMPONENT dev EXCLUDE_FROM_ALL)
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/examples DESTINATION ${documents} COMPONENT dev EXCLUDE_FROM_ALL
-  PATTERN CMakeLists.txt EXCLUDE PATTERN __pycache__ EXCLUDE PATTERN target EXCLUDE)
+
+# Installs the manual as it lies in the tree, so that the files which messages name are found. Links to the sources become plain text.
+function(install_manual folder) # OPTION...
+  install(FILES README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md DESTINATION ${folder} ${ARGN})
+  install(DIRECTORY docs deploy examples DESTINATION ${folder} ${ARGN}
+    PATTERN CMakeLists.txt EXCLUDE PATTERN __pycache__ EXCLUDE PATTERN target EXCLUDE)
+  install(CODE "set(manual \"${folder}\")\ninclude(\"${PROJECT_SOURCE_DIR}/cmake/unlink_sources.cmake\")" ${ARGN})
+endfunction()
+install_manual(${CMAKE_INSTALL_DATADIR}/doc/leasehold COMPONENT tools)
+install_manual(${CMAKE_INSTALL_DATADIR}/doc/libleasehold-dev COMPONENT dev EXCLUDE_FROM_ALL)
 
 include(CPack)

@@ -12,8 +12,8 @@ from conan.tools.files import copy, load, rm, rmdir
 from conan.tools.gnu import PkgConfigDeps
 
 required_conan_version = ">=2.7.1"
-SOURCES = ("CMakeLists.txt", "LICENSE*", "cmake/*", "include/*", "src/*", "proof/*", "man/*", "docs/*", "examples/*", "packaging/copyright",
-           "tests/e2e/*.[ch]")
+SOURCES = ("CMakeLists.txt", "LICENSE*", "cmake/*", "include/*", "src/*", "proof/*", "man/*", "*.md", "docs/*", "deploy/*", "examples/*",
+           "packaging/copyright", "tests/e2e/*.[ch]")
 
 
 class Leasehold(ConanFile):

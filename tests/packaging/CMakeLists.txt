@@ -7,7 +7,7 @@ endif()
 # A sanitizer's library cannot be looked at as a user's.
 if(NOT LEASEHOLD_SANITIZE AND NOT LEASEHOLD_COVERAGE)
   add_test(NAME packaging/in_cluster COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/in_cluster.py ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
-  add_test(NAME packaging/installed COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/installed.py ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
+  add_test(NAME packaging/installed COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/installed.py ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
   set_tests_properties(packaging/in_cluster packaging/installed PROPERTIES TIMEOUT 600 LABELS "packaging;packages")
 
   # Packages for other languages and package managers. Without the tool that a test needs, it is skipped and says so.

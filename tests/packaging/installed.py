@@ -12,6 +12,8 @@ import sys
 import tempfile
 import unittest
 
+from docs.links import broken_links
+
 PROGRAM = """#include <leasehold/leasehold.h>
 #include <stdio.h>
 int main(void) { return puts(leasehold_strerror(0)) < 0; }
@@ -32,6 +34,12 @@ class Installed(unittest.TestCase):
         (FOLDER / "program.c").write_text(PROGRAM)
         self.must("sh", "-c", "cc -o program program.c $(pkg-config --cflags --libs leasehold)")
         self.must("./program")
+
+    def test_the_manual_has_no_dead_links(self):
+        self.must("make", "-C", SOURCE, "-o", "build", "install", f"BUILD={BUILD}")
+        manual = pathlib.Path("/usr/local/share/doc/leasehold")
+        self.assertTrue((manual / "docs/inject.md").is_file() and (manual / "deploy/rbac.yaml").is_file())
+        self.assertEqual([(page.name, link) for page in manual.rglob("*.md") for link in broken_links(page)], [])
 
 
 if __name__ == "__main__":
