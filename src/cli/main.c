@@ -41,8 +41,8 @@ static const struct command commands[] = {
     { "inject", "inject [FILE|-] --image IMAGE [OPTIONS] [-- CMD [ARGUMENTS]]",
       "rewrite a Deployment or StatefulSet to run as one active copy", inject, inject_flags, CANDIDATE, COMMAND_IS_FOR_POD,
       "image replicas workload container no-sidecar outlive lease-duration" },
-    { "candidate", "candidate GROUP [OPTIONS]", "campaign without a program, and print events: for scripts and trials", cli_candidate,
-      candidate_flags, CANDIDATE, COMMAND_RUNS_LONG, "namespace lease-duration http status-file identity context" },
+    { "candidate", "candidate GROUP [OPTIONS]", "campaign without a program, and print events for a script", cli_candidate, candidate_flags,
+      CANDIDATE, COMMAND_RUNS_LONG, "namespace lease-duration http status-file identity context" },
     { "sidecar", "sidecar GROUP [OPTIONS]", "campaign for a program that asks over HTTP whether it may work", cli_sidecar, sidecar_flags,
       CANDIDATE, COMMAND_RUNS_LONG | COMMAND_ASKS_NOBODY, "namespace lease-duration http stop-timeout identity context" },
     { "status", "status [GROUP] [OPTIONS]", "show who leads, since when, and until when", cli_status, status_flags, OBSERVER,
@@ -106,7 +106,7 @@ static void print_commands(FILE *to)
     for (const struct command *c = commands; c->name; c++)
         fprintf(to, "  %-10s %s\n", c->name, c->summary);
     fprintf(to,
-            "\n`%s COMMAND --help` lists the options and exit statuses of a command.\n"
+            "\n`%s COMMAND --help=all` lists the options and exit statuses of a command.\n"
             "The manual has them all in docs/reference/settings.md and worker.md.\n",
             program_name);
 }

@@ -115,7 +115,7 @@ class Options(GroupOptions, total=False):
     token: str
     """Bearer token for the API server, not the fencing token; other users of the machine can read a command line, so prefer token_file. Default: from the kubeconfig."""
     token_file: Path
-    """File with the bearer token for the API server; it is read again when it changes. Default: from the kubeconfig."""
+    """File with the bearer token for the API server; it is read again every minute, and after a 401. Default: from the kubeconfig."""
     username: str
     """Name for basic authentication. Default: from the kubeconfig."""
     password: str
