@@ -43,7 +43,7 @@ build: deps
 demo: build
 	@tests/python scripts/demo.py --leasehold $(BUILD)/leasehold --worker $(BUILD)/stamper --lock $(or $(LOCK),lease) --svg build/demo.svg
 
-# Writes the tables of docs/reference/settings.md and worker.md, after a change of an option, a variable or an exit status.
+# Writes the tables of docs/reference/settings.md, worker.md and the man page, after a change of an option, a variable or an exit status.
 reference: build
 	@python3 scripts/reference.py $(BUILD)/leasehold
 

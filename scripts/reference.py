@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes the tables of docs/reference/settings.md and worker.md from the help of each command, and from the table of settings.
+"""Writes the tables of docs/reference/settings.md and worker.md, and of the man page, from the help of each command and the table of settings.
 
     reference.py BINARY            writes the tables
     reference.py BINARY --check    exits with 1 if a table is out of date
@@ -11,6 +11,8 @@ In a page, a table stands between `<!-- generated: WHAT -->` and `<!-- end -->`.
     library              the settings that no command takes
     variables TITLE      a part of the help, such as "for CMD"
     statuses COMMAND...  their exit statuses
+
+In man/leasehold.1, the marks are comments of roff, and WHAT is `synopsis`, `commands` or `options`.
 """
 from __future__ import annotations
 
@@ -24,8 +26,9 @@ from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-PAGES = ("settings.md", "worker.md")
+PAGES = ("docs/reference/settings.md", "docs/reference/worker.md", "man/leasehold.1")
 BLOCK = re.compile(r"(<!-- generated: (.*?) -->\n).*?(<!-- end -->)", re.DOTALL)
+ROFF_BLOCK = re.compile(r'(\.\\" generated: (\w+)\n).*?(\.\\" end)', re.DOTALL)
 HELP_COLUMN = 30  # see src/cli/common/flags_help.c
 CANDIDATES = ("run", "candidate", "sidecar")
 # The pages explain these two names.
@@ -73,6 +76,15 @@ def table(titles: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
     return f"| {lines[0]} |\n|{'---|' * len(titles)}\n" + "".join(f"| {line} |\n" for line in lines[1:])
 
 
+def roff(text: str) -> str:
+    """A line of text. The mark at its beginning keeps it from being taken for a request."""
+    return "\\&" + text.replace("\\", "\\e").replace("-", "\\-").replace("`", "") + "\n"
+
+
+def roff_list(items: Iterable[tuple[str, str]]) -> str:
+    return "".join(f".TP\n.B\n{roff(term)}{roff(text)}" for term, text in items)
+
+
 def merged(entries: Iterable[Entry]) -> dict[Entry, list[str]]:
     """Each entry once, with the commands that have it."""
     commands: dict[Entry, list[str]] = {}
@@ -99,7 +111,7 @@ class Reference:
             return subprocess.run([binary, *words], capture_output=True, text=True, check=True).stdout
 
         commands = [name for name in re.findall(r"(?m)^  ([\w-]+) ", output("help")) if name not in ("help", "version", "completion")]
-        helps = {command: output(command, "--help") for command in commands}
+        self.helps = helps = {command: output(command, "--help") for command in commands}
         self.entries = [entry for command, text in helps.items() for entry in read_help(command, text)]
         self.without_key = helps["run"].split("no key in the file:\n")[1].splitlines()[0].replace(",", "").split()
 
@@ -154,7 +166,23 @@ class Reference:
             return table(("status", "meaning", "commands")[:columns], (row[:columns] for row in rows))
         sys.exit(f"reference.py: a page asks for a table of {kind}, which this script does not know")
 
+    def roff_command(self, command: str) -> str:
+        description = " ".join(self.helps[command].split("\n\n")[1].split())
+        parts = [f".SS {command}\n", roff(description), roff_list((e.term, e.text) for e in self.own if e.command == command)]
+        notes = [e for e in self.entries if e.command == command and e.title.startswith(("Variables", "Exit status"))]
+        for title in dict.fromkeys(e.title for e in notes):
+            parts += [".PP\n", roff(title), roff_list((e.term, e.text) for e in notes if e.title == title)]
+        return "".join(parts)
+
+    def roff_block(self, kind: str) -> str:
+        if kind == "synopsis":
+            return ".br\n".join(roff(text.split("\n")[0].removeprefix("Usage: ")) for text in self.helps.values())
+        if kind == "commands":
+            return "".join(self.roff_command(command) for command in self.helps)
+        return roff_list((e.term, f"{e.text} ({names_of(commands)})") for e, commands in merged(self.shared).items())
+
     def filled(self, page: str) -> str:
+        page = ROFF_BLOCK.sub(lambda m: f"{m[1]}{self.roff_block(m[2])}{m[3]}", page)
         return BLOCK.sub(lambda m: f"{m[1]}\n{self.block(m[2].split()[0], m[2].split()[1:])}\n{m[3]}", page)
 
 
@@ -167,12 +195,12 @@ def main() -> int:
     reference = Reference(arguments.binary)
     failures = []
     for name in PAGES:
-        page = ROOT / "docs" / "reference" / name
+        page = ROOT / name
         text = reference.filled(page.read_text())
         if not arguments.check:
             page.write_text(text)
         elif text != page.read_text():
-            failures.append(f"docs/reference/{name} does not match the help: run `make reference`")
+            failures.append(f"{name} does not match the help: run `make reference`")
     failures += [f"docs/reference/settings.md lacks {name}: add it to a line `<!-- generated: ... -->`" for name in sorted(reference.unlisted)]
     for failure in failures:
         print(failure)

@@ -9,8 +9,7 @@ import tempfile
 from e2e.cli_world import BUILD, World
 
 MANUAL = pathlib.Path(__file__).resolve().parents[2] / "man" / "leasehold.1"
-# dev's own options are in docs/dev-server.md and its --help.
-COMMANDS = ("run", "inject", "candidate", "status", "watch", "members", "wait", "sidecar", "resign", "transfer", "release", "doctor")
+COMMANDS = ("dev", "run", "inject", "candidate", "status", "watch", "members", "wait", "sidecar", "resign", "transfer", "release", "doctor")
 
 
 class Manual(World):
@@ -28,7 +27,7 @@ class Manual(World):
         commands = re.findall(r"^  ([\w-]+) ", self.leasehold("help").stdout, re.M)
         self.assertGreater(len(commands), 10)
         synopsis = MANUAL.read_text().partition(".SH SYNOPSIS")[2].partition(".SH ")[0]
-        self.assertEqual(re.findall(r"^\.B leasehold ([\w\\-]+)", synopsis.replace("\\-", "-"), re.M), commands)
+        self.assertEqual(re.findall(r"^(?:\\&)?leasehold ([\w-]+)", synopsis.replace("\\-", "-"), re.M), commands)
 
     def test_the_manual_is_good_roff(self):
         result = subprocess.run(["man", "--warnings", "-l", "-Tutf8", str(MANUAL)], capture_output=True, text=True)
