@@ -1,4 +1,4 @@
-/* What check_gap.c remembers, and its exceptions. docs/outlive.md names the same ones. */
+/* What check_gap.c remembers, and its exceptions. docs/reference/exceptions.md names the same ones. */
 #ifndef LEASEHOLD_SIM_GAP_H
 #define LEASEHOLD_SIM_GAP_H
 

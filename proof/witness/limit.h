@@ -1,5 +1,5 @@
-/* The only excuses for a candidate that acquires the lock while another one may work. Each is one limit of docs/safety.md, under the same
- * name. */
+/* The only excuses for a candidate that acquires the lock while another one may work. Each is one section of
+ * docs/reference/exceptions.md, under the same name. */
 #ifndef LEASEHOLD_WITNESS_LIMIT_H
 #define LEASEHOLD_WITNESS_LIMIT_H
 

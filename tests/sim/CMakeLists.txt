@@ -34,8 +34,8 @@ add_test(NAME sim/swarm_hard_seeds COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/hard_seed
 # An hour for each run.
 add_test(NAME sim/swarm_strained COMMAND leasehold-sim --seed 60000 --runs ${share}0 --depth core --authors --strained --span 3600)
 add_test(NAME sim/determinism COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/same_twice.sh ${sim})
-add_test(NAME sim/limits COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/limits.sh ${sim} ${PROJECT_SOURCE_DIR}/docs/safety.md)
-add_test(NAME sim/exceptions COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/exceptions.sh ${sim} ${PROJECT_SOURCE_DIR}/docs/outlive.md)
+add_test(NAME sim/limits COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/limits.sh ${sim} ${PROJECT_SOURCE_DIR}/docs/reference/exceptions.md)
+add_test(NAME sim/exceptions COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/exceptions.sh ${sim} ${PROJECT_SOURCE_DIR}/docs/reference/exceptions.md)
 file(GLOB scenarios CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/scenario/*.txt)
 add_test(NAME sim/scenarios COMMAND ${PROJECT_SOURCE_DIR}/tests/scenario/replay.sh ${sim} ${scenarios})
 file(GLOB replays CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/scenario/*.seed)

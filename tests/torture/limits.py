@@ -1,5 +1,5 @@
 """The only overlaps that the torture excuses: those in which the candidate that acquired the lock could not have known better. Each has the
-name of a limit in docs/safety.md.
+name of a limit in docs/reference/exceptions.md.
 
 Not here: how the facts are found (deploy.py).
 """
