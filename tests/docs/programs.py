@@ -222,6 +222,7 @@ NOT_PLAYED = {
         "examples/service-c/test_reports.c": [""], "examples/service-cpp/test_reports.cpp": [""],
     },
     "its work is a worker of `leasehold run`, which ends any worker before the release": {
+        "docs/getting-started.md": ["worker.sh"],
         "docs/safety.md": ["Fencing-Token"], "examples/fencing/postgresql.sh": [""], "examples/fencing/s3.py": [""],
     },
     "tests/interop/camel_example.py plays it under `leasehold run --warm`": {
@@ -230,6 +231,9 @@ NOT_PLAYED = {
     },
     "it is a part of a program that is played": {
         "examples/service-c/reports.c": [""], "examples/service-c/reports.h": [""], "examples/service-cpp/reports.hpp": [""],
+    },
+    "it is a copy of a program of another page, which is played": {
+        "docs/choosing.md": ["a report with", "./step"],
     },
 }
 
