@@ -10,6 +10,7 @@ built programs on PATH. What cannot run as it stands is told by an HTML comment 
     prepare: SHELL                run before the fence, in the same script
     until REGEX: LINE             the line of the fence that begins so does not end by itself: it has to print REGEX, then gets TERM
     check: SHELL                  run after the fence; for a program, while it runs; properties are in block.properties by then
+    save as NAME                  the program is only built; later ```sh fences run it by this name
     skip because REASON           the fence is not run; LINE at its end in backticks: only the line that begins so
     -->
 
@@ -56,6 +57,7 @@ class Fence:
         self.where, self.language, self.text = f"{document}:{line}", language, text
         self.prepare, self.check, self.until, self.skip_lines, self.skip, self.continues = [], [], {}, {}, None, False
         self.is_output, self.checked_by, self.varies = False, None, []
+        self.saved_as = None
         for order in orders:
             self.take(order)
 
@@ -66,6 +68,8 @@ class Fence:
             self.is_output = True
         elif m := re.fullmatch(r"output (\S+) of (\S+)", order):
             self.checked_by = m.groups()
+        elif m := re.fullmatch(r"save as (\S+)", order):
+            self.saved_as = m[1]
         elif m := re.fullmatch(r"(prepare|check|varies): (.+)", order):
             getattr(self, m[1]).append(m[2])
         elif m := re.fullmatch(r"until (.+?): (.+)", order):
@@ -144,11 +148,13 @@ class Document:
         self.text = path.read_text()
         self.failed, self.skipped, self.ran, self.compiled, self.before = [], [], 0, 0, []
         self.printed = None  # by the last ```sh fence; None if it was skipped
+        self.lacks_program = False  # the last program to save could not be built here, so the fences that run it are skipped
         for part in ("deploy", "examples", "bench"):
             (folder / part).symlink_to(ROOT / part)
         keep = {k: v for k, v in os.environ.items() if not k.startswith(("LEASEHOLD_", "KUBE")) and k != "POD_NAME"}
         self.environment = {**keep, "HOME": str(folder), "KUBECONFIG": str(folder / "kubeconfig"), "PATH": f"{build}:{keep['PATH']}" if build else keep["PATH"],
                             **({"LD_LIBRARY_PATH": str(build / "src/library")} if build else {})}
+        self.environment |= {"PYTHONUNBUFFERED": "1", "PYTHONDONTWRITEBYTECODE": "1", "PYTHONPATH": f"{ROOT / 'bindings/python/src'}:{ROOT / 'tests'}"}
         server = DevServer(build / "leasehold" if build else "leasehold", "--enable-faults", kubeconfig=folder / "kubeconfig", env=self.environment)
         self.server, self.environment["URL"] = server.process, server.url
 
@@ -181,8 +187,12 @@ class Document:
             return
         self.check_paths(fence)
         self.printed = None
+        if fence.saved_as:
+            self.lacks_program = False
         if fence.skip:
             self.skipped += [f"{fence.where}: {line}: {fence.skip}" for line in fence.lines()]
+        elif fence.language == "sh" and self.lacks_program:
+            self.skipped += [f"{fence.where}: {line}: its program was skipped" for line in fence.lines()]
         elif fence.language == "sh":
             self.run_shell(fence)
         elif fence.language in ("python", "go"):
@@ -195,7 +205,7 @@ class Document:
             name, test = fence.checked_by
             if not (ROOT / test).is_file() or f'"{name}"' not in (ROOT / test).read_text():
                 raise Wrong(f"{test} does not check the output {name}")
-        if not fence.is_output:
+        if not fence.is_output or self.lacks_program:
             return
         if self.printed is None:
             raise Wrong("shows the output of a fence that did not run")
@@ -278,6 +288,7 @@ class Document:
         go = shutil.which("go", path=os.environ["PATH"] + ":/usr/local/go/bin")
         if not self.build or fence.language == "go" and not go:
             self.skipped.append(f"{fence.where}: {'Go is not installed' if self.build else 'the installed packages do not contain it'}")
+            self.lacks_program = bool(fence.saved_as)
             return
         self.compiled += 1
         folder = self.folder / f"block{self.compiled}"
@@ -285,7 +296,7 @@ class Document:
         source = folder / f"main.{'py' if fence.language == 'python' else 'go'}"
         source.write_text(fence.text + "\n")
         if fence.language == "python":
-            self.run_program(fence, sys.executable, source, PYTHONPATH=str(ROOT / "bindings/python/src"), PYTHONDONTWRITEBYTECODE="1")
+            self.run_program(fence, sys.executable, source)
             return
         (folder / "go.mod").write_text(f"module program\n\ngo 1.21\n\nrequire leasehold.dev/leasehold v0.0.0\n\n"
                                        f"replace leasehold.dev/leasehold => {ROOT}/bindings/go\n")
@@ -302,9 +313,18 @@ class Document:
             return subprocess.run(["pkg-config", kind, library], check=True, capture_output=True, text=True).stdout.split()
         return [f"-I{ROOT / 'include'}"] if kind == "--cflags" else [f"-L{self.build / 'src/library'}", f"-l{library}"]
 
-    def run_program(self, fence, *command, **environment):
+    def save_program(self, fence, program):
+        """A compiled program writes each line at once, as it does at a terminal."""
+        saved = self.folder / fence.saved_as
+        saved.write_text(fence.text if fence.language == "python" else f"#!/bin/sh\nexec stdbuf -oL {shlex.quote(str(program))}")
+        saved.chmod(0o755)
+
+    def run_program(self, fence, *command):
         """To its end, or with a check as long as that takes."""
-        process = subprocess.Popen(command, cwd=self.folder, env={**self.environment, **environment}, stdin=subprocess.DEVNULL)
+        if fence.saved_as:
+            self.save_program(fence, command[-1])
+            return
+        process = subprocess.Popen(command, cwd=self.folder, env=self.environment, stdin=subprocess.DEVNULL)
         try:
             if fence.check:
                 self.script("\n".join(fence.check))

@@ -90,6 +90,10 @@ class Pages(unittest.TestCase):
     def test_c_that_fails(self):
         self.assert_refused("```c\nint main(void) { return 3; }\n```\n", "the program ended with 3")
 
+    def test_output_of_a_saved_program(self):
+        program = '<!-- test: save as greet -->\n```c\n#include <stdio.h>\nint main(void) { puts("hello"); }\n```\n```sh\n./greet\n```\n'
+        self.assert_refused(program + "<!-- test: output -->\n```text\nhello\nagain\n```\n", "not printed\nagain\n-- printed --\nhello")
+
     def test_file_that_is_not_there(self):
         self.assert_refused("<!-- test: skip because it is far -->\n```sh\nkubectl apply -f deploy/no-such.yaml\n```\n", "names deploy/no-such.yaml")
 
