@@ -49,6 +49,10 @@ def step(pattern: str) -> tuple[tuple[str, str], ...]:
     return ((pattern, "STEP"),)
 
 
+def step_after(pattern: str, statement: str) -> tuple[tuple[str, str], ...]:
+    return ((pattern, rf"\g<0>{statement}"),)
+
+
 C_MAIN = """
 #include <leasehold/leasehold.h>
 #include <signal.h>
@@ -154,9 +158,10 @@ RUST_OBEYS = ((r"println!.*\)", f"""match STEP.code() {{
 OTHER_OPERATION = ((r"io\.run\(\);", r"auto pending = asio::make_work_guard(io); \g<0>"),)
 
 PLAYED = [
-    Program("docs/library.md", '"smallest"', "c", C_OBEYS, group="smallest", cases=FIRST),
-    Program("docs/library.md", "void step(", "c", frame=C_LOOP),
-    Program("docs/library.md", "work_start", "c", frame=C_CHILD),
+    Program("docs/c.md", '"smallest"', "c", C_OBEYS, group="smallest", cases=FIRST),
+    Program("docs/c.md", "void step(", "c", frame=C_LOOP),
+    Program("docs/c.md", "work_start", "c", frame=C_CHILD),
+    Program("docs/members.md", "leasehold_roster_open", "c", step_after(r"while .*\{", " STEP;"), group="checks"),
     Program("include/leasehold/leasehold.h", "", "c", WRITE + (("leasehold_options [*]o", r"int main(void) { \g<0>"),),
             "#include <leasehold/leasehold.h>\n#define die(why) abort()\nBLOCK }"),
     Program("examples/only_one_works.c", "", "c", step(r'printf\("work.*\)'), arguments=ENDLESS),
@@ -175,6 +180,8 @@ PLAYED = [
     Program("examples/asio_loop.cpp", "", "cpp", COUT, arguments=ENDLESS),
     Program("examples/service-cpp/main.cpp", "", "cpp", COUT, needs="cpp-httplib"),
 
+    Program("docs/library.md", "getpid", "python", PRINT),
+    Program("docs/members.md", "roster.members()", "python", step_after(r"while .*:", r"\n        STEP"), group="checks"),
     Program("docs/python.md", "a report with", "python", PYTHON_OBEYS, cases=FIRST),
     Program("docs/python.md", "asyncio.run(", "python", PRINT, group="mails"),
     Program("docs/python.md", "lifespan", "fastapi", PYTHON_OBEYS + SOON, UVICORN, group="mails", cases=(*LONG_STEP, "fails in a server")),
@@ -189,6 +196,7 @@ PLAYED = [
     Program("examples/python/web.py", "", "gunicorn", PRINT, SLOW_IMPORT, group="mails", cases=("gunicorn", "gunicorn --preload")),
 
     Program("docs/go.md", "go-reports", "go", GO_OBEYS, group="go-reports", cases=FIRST),
+    Program("docs/members.md", "service.Roster(", "go", step_after(r"for term.*\{", " STEP"), group="checks"),
     Program("bindings/go/doc.go", "", "go", frame=GO_MAIN),
     Program("bindings/go/example_test.go", "", "go", ((r'fmt.Println\("report.*', "STEP"), ("leasehold_test", "main"), (".*leaseholdtest.*", "")),
             "BLOCK\nfunc main() { Example() }"),
@@ -196,6 +204,7 @@ PLAYED = [
     Program("examples/go-without-cgo/main.go", "", "go", GO_PRINT, group="go-mails"),
 
     Program("docs/rust.md", "write_reports", "rust", RUST_OBEYS, cases=FIRST),
+    Program("docs/members.md", "service.members(", "rust", step_after(r"while .*\{", " STEP;"), group="checks"),
     Program(CRATE + "examples/service.rs", "", "rust", step(r'println!\("work.*\)'), arguments="reports"),
     Program(CRATE + "src/lib.rs", "", "rust", rust_step("write_reports"), RUST_EXAMPLE),
     Program(CRATE + "src/lead.rs", ".lead(", "rust", rust_step("report", RUST_STEP), RUST_EXAMPLE),
@@ -212,7 +221,8 @@ PLAYED = [
 # For each reason: files, with words of each of their blocks.
 NOT_PLAYED = {
     "it has no work that needs the lock": {
-        "docs/members.md": ["roster"], "include/leasehold/cluster.h": [""], "examples/observer.c": [""], "examples/fencing/service.py": [""],
+        "docs/members.md": ["MEMBERS_CHANGED"], "docs/rust.md": ["let settings"], "include/leasehold/cluster.h": [""], "examples/observer.c": [""],
+        "examples/fencing/service.py": [""],
         CRATE + "src/service.rs": [""], CRATE + "src/settings.rs": [""], "man/leasehold.1": ["on-change", "leader=$("],
     },
     "it is a test, with an API server in memory": {
@@ -229,6 +239,7 @@ NOT_PLAYED = {
         "docs/camel.md": ["@Bean", "String waitTurn", "function waitTurn"],
         **{f"examples/camel/src/main/java/example/{name}.java": [""] for name in ("LeaseholdClusterService", "Routes", "Shop")},
     },
+    "it leads four groups, and its work is that of docs/library.md": {"docs/members.md": ["balance="]},
     "it is a part of a program that is played": {
         "examples/service-c/reports.c": [""], "examples/service-c/reports.h": [""], "examples/service-cpp/reports.hpp": [""],
     },

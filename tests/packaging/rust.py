@@ -20,6 +20,7 @@ import unittest
 from typing import Any
 
 from cargo import cargo_or_skip
+from support.manual import assert_shown
 
 PATIENCE_S = 2000  # the C library is compiled several times, and OpenSSL once
 PROGRAM = """
@@ -110,7 +111,9 @@ class Rust(unittest.TestCase):
             self.must(CARGO, *shlex.split(command)[1:], folder=folder)
         self.must(CARGO, "build", folder=folder)
         run = f"{self.folder}/target/debug/from-git >$i & until grep token $i; do sleep 0.1; done; kill $!; wait $!"
-        self.must("timeout", "60", BUILD / "leasehold", "dev", "--", "sh", "-ec", f"for i in 1 2; do {run}; done", folder=folder, LEASEHOLD_LEASE_DURATION="600s")
+        said = self.must("timeout", "60", BUILD / "leasehold", "dev", "--", "sh", "-ec", f"for i in 1 2; do {run}; done", folder=folder,
+                         LEASEHOLD_LEASE_DURATION="600s")
+        assert_shown("docs/rust.md", "reports", said)
         self.assertNotIn("libleasehold", self.linked("from-git"))
 
     def test_from_the_packages(self) -> None:
