@@ -233,7 +233,7 @@ NOT_PLAYED = {
     },
     "its work is a worker of `leasehold run`, which ends any worker before the release": {
         "docs/getting-started.md": ["worker.sh"],
-        "docs/safety.md": ["Fencing-Token"], "examples/fencing/postgresql.sh": [""], "examples/fencing/s3.py": [""],
+        "examples/fencing/postgresql.sh": [""], "examples/fencing/s3.py": [""],
     },
     "tests/interop/camel_example.py plays it under `leasehold run --warm`": {
         "docs/camel.md": ["@Bean", "String waitTurn", "function waitTurn"],
