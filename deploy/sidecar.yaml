@@ -1,5 +1,5 @@
 # A program that cannot be wrapped, with `leasehold sidecar` beside it. Before each step, the program requests http://127.0.0.1:4040/leader.
-# The answer is 200 while this Pod leads, else 503. A step may take 4 s; docs/kubernetes.md says how to change that. The Pods need the permissions
+# The answer is 200 while this Pod leads, else 503. A step may take 4 s; docs/sidecar.md says how to change that. The Pods need the permissions
 # in rbac.yaml, and Kubernetes 1.29 or newer.
 #
 # The sidecar is an initContainer with `restartPolicy: Always`. The kubelet stops such a container after all others have ended, so the Pod

@@ -5,6 +5,7 @@ import functools
 import json
 import os
 import pathlib
+import shutil
 import subprocess
 import sys
 import threading
@@ -107,8 +108,21 @@ def sh(program: Program, folder: pathlib.Path) -> list[object]:
     return ["sh", write(program, folder / "main.sh", "./step")]
 
 
+def js(program: Program, folder: pathlib.Path) -> list[object]:
+    if not shutil.which("node"):
+        raise Missing("Node.js is not installed")
+    return ["node", write(program, folder / "main.mjs", '"./step"')]
+
+
+def java(program: Program, folder: pathlib.Path) -> list[object]:
+    if not shutil.which("javac"):
+        raise Missing("no JDK is installed")
+    must(folder, "javac", write(program, folder / "Main.java", '"./step"'))
+    return ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", folder, "Main"]
+
+
 def build(program: Program, folder: pathlib.Path) -> list[object]:
     """Returns the command that starts the program."""
     folder.mkdir()
-    compiler = {"c": c, "cpp": c, "go": go, "rust": rust, "python": python, "fastapi": fastapi, "gunicorn": gunicorn, "sh": sh}[program.language]
-    return [*compiler(program, folder), *program.arguments.split()]
+    compilers = {"c": c, "cpp": c, "go": go, "rust": rust, "python": python, "fastapi": fastapi, "gunicorn": gunicorn, "sh": sh, "js": js, "java": java}
+    return [*compilers[program.language](program, folder), *program.arguments.split()]

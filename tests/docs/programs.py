@@ -112,6 +112,17 @@ while not time.sleep(0.1):
     if may_work_until() > time.clock_gettime(time.CLOCK_BOOTTIME) + 3:
         os.system("timeout -s KILL 3 ./step")
 """
+JS_STEP = """import { spawn } from "node:child_process";
+import { once } from "node:events";
+const step = signal => once(spawn(STEP, { signal, killSignal: "SIGKILL" }), "exit");
+BLOCK
+"""
+JAVA_MAIN = """import java.io.IOException; import java.net.URI; import java.net.http.*; import java.time.Duration;
+class Main {
+    static void step(Duration limit) throws Exception { new ProcessBuilder("timeout", "-s", "KILL", "" + limit.toSeconds(), STEP).start().waitFor(); }
+    public static void main(String[] words) throws Exception { BLOCK }
+}
+"""
 SLOW_IMPORT = 'BLOCK\nimport os, time\nwhile not os.path.exists("first.began"): time.sleep(0.1)'  # so the work always begins before a fork
 UVICORN = 'BLOCK\nimport uvicorn\nuvicorn.run(app, host="127.0.0.1", port=0)'
 RUST_EXAMPLE = "BLOCK\n#[tokio::main] async fn main() { example().await.unwrap() }"
@@ -214,8 +225,10 @@ PLAYED = [
     Program(CRATE + "src/term.rs", "spawn_blocking", "rust", rust_step("write_reports"), rust_main("group.lead(work).await")),
     Program(CRATE + "src/term.rs", "stopping_within", "rust", rust_step("step"), rust_main("work(group.next_term_blocking().unwrap())")),
 
-    Program("docs/kubernetes.md", "./step", "sh", (("4040", "'$SIDECAR_PORT'"),)),
-    Program("docs/kubernetes.md", "may_work_until", "python", (("4040", '" + os.environ["SIDECAR_PORT"] + "'),), "import os\n" + PYTHON_ASKS),
+    Program("docs/sidecar.md", "./step", "sh", (("4040", "'$SIDECAR_PORT'"),)),
+    Program("docs/sidecar.md", "may_work_until", "python", (("4040", '" + os.environ["SIDECAR_PORT"] + "'),), "import os\n" + PYTHON_ASKS),
+    Program("docs/sidecar.md", "AbortSignal", "js", (("4040", '" + process.env.SIDECAR_PORT + "'),), JS_STEP),
+    Program("docs/sidecar.md", "newHttpClient", "java", (("4040", '" + System.getenv("SIDECAR_PORT") + "'),), JAVA_MAIN),
 ]
 
 # For each reason: files, with words of each of their blocks.
@@ -225,6 +238,7 @@ NOT_PLAYED = {
         "examples/fencing/service.py": [""],
         CRATE + "src/service.rs": [""], CRATE + "src/settings.rs": [""], "man/leasehold.1": ["on-change", "leader=$("],
     },
+    "it shows one answer of the sidecar, and does no work": {"docs/sidecar.md": ["for=2s"]},
     "it is a test, with an API server in memory": {
         "docs/cpp.md": ["testing.h"], "docs/go.md": ["leaseholdtest"], "docs/python.md": ["leasehold_cluster"],
         "docs/rust.md": ["test_server"], "include/leasehold/testing.h": [""], "bindings/go/leaseholdtest/server.go": [""], CRATE + "src/testing.rs": [""],
@@ -240,6 +254,7 @@ NOT_PLAYED = {
         **{f"examples/camel/src/main/java/example/{name}.java": [""] for name in ("LeaseholdClusterService", "Routes", "Shop")},
     },
     "it leads four groups, and its work is that of docs/library.md": {"docs/members.md": ["balance="]},
+    "the tests have no compiler for it, and the page says that it is untested": {"docs/sidecar.md": ["CancellationTokenSource"]},
     "it is a part of a program that is played": {
         "examples/service-c/reports.c": [""], "examples/service-c/reports.h": [""], "examples/service-cpp/reports.hpp": [""],
     },

@@ -42,7 +42,7 @@ from support.server import DevServer
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PATIENCE = float(os.environ.get("DOCS_PATIENCE", 60))
 LANGUAGES = {"sh", "c", "cpp", "properties", "yaml", "text", "cmake", "python", "go", "", "rust", "rust,no_run"}  # cargo test compiles Rust
-LANGUAGES |= {"java", "js"}  # tests/interop/camel_example.py runs these
+LANGUAGES |= {"java", "js", "csharp"}  # programs.py says which test runs these
 # What a block that is no whole program may take for granted.
 PARTS = ["-include", "leasehold/leasehold.h", "-include", "poll.h", "-include", "stdio.h"]
 WARNINGS = ["-Wall", "-Wextra", "-Werror", "-Wno-unused-function"]

@@ -36,7 +36,7 @@ def flat(text):
 
 def test_the_example_is_current():
     output = inject(ROOT / "deploy/app.yaml", text="")
-    manual = (ROOT / "docs/kubernetes.md").read_text()
+    manual = (ROOT / "docs/inject.md").read_text()
     example = manual.partition("```yaml\n")[2].partition("```")[0]
     assert output == inject("-") == (ROOT / "deploy/app-injected.yaml").read_text()
     assert example == APP.partition("\n")[2]

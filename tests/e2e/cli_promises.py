@@ -224,8 +224,8 @@ class Promises(World):
 
     @pytest.mark.timed
     def test_the_examples_of_the_manual(self) -> None:
-        manual = (pathlib.Path(__file__).resolve().parents[2] / "docs/kubernetes.md").read_text()
-        section = manual.split("\n## A program beside a sidecar\n")[1].split("\n## ")[0]
+        manual = (pathlib.Path(__file__).resolve().parents[2] / "docs/sidecar.md").read_text()
+        section = manual.split("\n## Shell\n")[1]
         sidecar, port = self.served("a", "--lease-duration", "15s", "--renew-deadline", "10s", "--stop-timeout", "4s")
         shell, program = (code.replace("4040", str(port)) for code in re.findall(r"```(?:sh|python)\n(.*?)```", section, re.S))
         step = self.folder / "step"
