@@ -123,9 +123,9 @@ class Stage:
             time.sleep(STEADY_S)
 
     def answered_ns(self) -> int:
-        """When the API server has answered; 0 while it does not."""
+        """When the API server has accepted a write; 0 while it does not. A list would wait for the server's cache, and so hide a part of the gap."""
         try:
-            self.server.request("GET", self.server.lease_path(), user=RESTRICTED, timeout_s=1)
+            self.server.request("POST", self.server.lease_path(), {"metadata": {"generateName": "probe-"}}, user=RESTRICTED)
             return boot_ns()
         except (OSError, http.client.HTTPException, ApiError):
             return 0
