@@ -357,7 +357,7 @@ def main() -> int:
     parser.add_argument("--kinds", type=lambda text: text.split(","), default=list(KINDS), help=",".join(KINDS))
     parser.add_argument("--rounds", type=int, default=3, help="how often each fault is played")
     parser.add_argument("--copies", type=int, default=3, help="groups of each kind, which suffer at once")
-    parser.add_argument("--jobs", type=int, default=(os.cpu_count() or 1) * 3 // 2, help="rows that are played at a time; each needs half a core")
+    parser.add_argument("--jobs", type=int, default=os.cpu_count(), help="rows that are played at a time; each needs up to a core")
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 32))
     parser.add_argument("--json", help="a folder for the candidates' logs, and for faults.json; see results.py")
     parser.set_defaults(static=None)

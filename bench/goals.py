@@ -13,6 +13,7 @@ import results
 
 OURS, STATIC, PEER = "leasehold", "leasehold-static", "client-go"
 PAUSING, RELEASED, LIBRARY = "leasehold-pausing", "leasehold-released", "library-released"
+FAST = "leasehold-fast"
 
 # ours, peer: functions of all values; most: the most that ours may be, a function of all values and the peer's.
 Goal = collections.namedtuple("Goal", "sentence unit ours peer most")
@@ -44,6 +45,22 @@ def puts(count, more_ms, measure):
     return lambda values, peer: count * statistics.median(values[measure]["kube-apiserver"]) + more_ms
 
 
+def fault(kind, name, most_s):
+    """A row of faults.py."""
+    return Goal(f"{name}: {kind}, p50", "s", *(field("faults", one, "median_s", fault=name) for one in (kind, PEER)), at_most(most_s))
+
+
+NO_GAP_S = 0.1  # a worker's stamps are always some milliseconds apart
+FAULTS = [
+    fault(FAST, "the leader dies", 5),
+    fault(FAST, "the leader dies while answers take 2.5 s", 15),
+    fault(FAST, "API server or etcd hangs for 12 s", NO_GAP_S),
+    fault(FAST, "the leader's packets are dropped for 30 s", NO_GAP_S),
+    fault(FAST, "answers to the leader vanish for 30 s", NO_GAP_S),
+    fault(FAST, "etcd away for 12 s", NO_GAP_S),
+    fault(FAST, "API server away for 30 s: after its return", NO_GAP_S),
+    fault(OURS, "API server away for 30 s: after its return", 0.2),
+]
 # Of events.py.
 EVENTS = [
     Goal("API server away for 30 s: until work after its return, at worst", "ms", worst("event_outage", PAUSING), worst("event_outage", PEER), at_most(1000)),
@@ -54,6 +71,7 @@ EVENTS = [
 ]
 GOALS = [
     *EVENTS,
+    *FAULTS,
     Goal("planned handover, p50: 100 times faster", "ms", median("handover", OURS), median("handover", PEER), share(100)),
     Goal("planned handover, p50: 3 PUTs and 5 ms", "ms", median("handover", OURS), None, puts(3, 5, "put_idle")),
     Goal("... with PUTs back to back, which no elector sends", "ms", median("handover", OURS), None, puts(3, 5, "put")),
