@@ -12,7 +12,7 @@ import sys
 import tempfile
 import time
 
-from demo_picture import Picture, Span, Stage
+from demo_picture import Picture, Row, Span
 from support.overlap import Stamps, boottime, overlap
 from support.process import kill_at_one_blow, signal_all, tree_of, wait_for
 from support.server import DevServer
@@ -24,6 +24,16 @@ SETTINGS = {lock: ["--lease-duration", "5s", "--renew-deadline", "3s", "--retry-
 PATIENCE = 30.0  # seconds until a stage counts as failed; far above what any should take
 TRIES = 5
 COLUMNS = 96
+CALM = 1.5  # seconds of undisturbed work between two stages
+# The stages that the picture shows: the event, and what follows from it.
+PICTURED = {
+    "planned handover": ("The leader is asked to exit", "It releases the lease."),
+    "leader killed": ("All its processes are killed", "The standbys wait until the lease expires."),
+    "leader frozen": ("All its processes are frozen", "The kernel kills the worker in time."),
+    "short outage": ("The API server is down for 1 s", "The leader retries, and works on."),
+    "long outage": ("The API server is down for 6 s", "The worker stops before the lease expires."),
+    "server hangs": ("The API server hangs for 6 s", "The worker stops before the lease expires."),
+}
 
 
 class Demo:
@@ -116,7 +126,7 @@ class Demo:
             self.failures.append(f"{title}: {error}")
             print(f"{before}  {title}: {sentence}", flush=True)
         self.stages.append((title, at, sentence))
-        time.sleep(1.5)  # so that stages stand apart in the picture
+        time.sleep(max(CALM, at + self.options.stage_seconds - boottime()))
 
     def handed_over(self, at, other_than=None):
         name, start = self.wait_worker(at, other_than)
@@ -227,18 +237,22 @@ class Demo:
         print(f"    {''.join(marks)}")
         print("    " + "  ".join(f"{number} {title}" for number, (title, _, _) in enumerate(self.stages, 1)))
 
-    def svg(self, path, both):
-        def span(start, end):
-            return Span(start - self.began, min(end, self.ended) - self.began)
+    def row(self, title, at, until):
+        """What happened around the event of one stage."""
+        def shown(start, end, name=""):
+            return [Span(max(start - at, -CALM), min(end, until) - at, name)] if end > at - CALM and start < until else []
 
-        workers = {name: [span(start, last) for start, last, owner, _ in self.stretches() if owner == name] for name in NAMES}
-        stages = [Stage(title, at - self.began, sentence) for title, at, sentence in self.stages]
-        headline = f"Three candidates under faults. Time with two workers: {both * 1000:g} ms"
+        workers = [span for start, last, name, _ in self.stretches() for span in shown(start, last, name)]
+        outages = [span for start, end in self.outages if start >= at for span in shown(start, end)]
+        return Row(*PICTURED[title], until - at, workers, outages)
+
+    def svg(self, path, both):
+        ends = [at for _, at, _ in self.stages[1:]] + [self.ended]
+        rows = [self.row(title, at, until) for (title, at, _), until in zip(self.stages, ends) if title in PICTURED]
+        headline = f"What each event costs, with a lease of {LEASE:.0f} s. Time with two workers: {both * 1000:g} ms"
         if self.failures:
             headline += f". Failed stages: {len(self.failures)}"
-        caption = f"A bar shows when a process runs. After a kill or a freeze, the next leader waits until the lease ({LEASE:.0f} s here) has expired."
-        picture = Picture(self.ended - self.began, stages)
-        pathlib.Path(path).write_text(picture.svg(headline, caption, workers, [span(*outage) for outage in self.outages]))
+        pathlib.Path(path).write_text(Picture(NAMES, CALM, rows).svg(headline))
 
 
 def main():
@@ -247,6 +261,7 @@ def main():
     parser.add_argument("--worker", required=True)
     parser.add_argument("--lock", default="lease", choices=sorted(SETTINGS))
     parser.add_argument("--svg")
+    parser.add_argument("--stage-seconds", type=float, default=0, help="least duration of a stage; docs/pictures/demo.svg was made with 15")
     parser.add_argument("--keep", help="folder for the logs and stamps, kept")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="leasehold-demo-") as scratch:
