@@ -84,7 +84,8 @@ class Troubleshooting(Shop):
         self.shows("no-lock", lambda: self.output_of("status", "reports", "-n", "default"))
 
     def test_a_missing_role(self) -> None:
-        self.fault(action="refuse", code=403, message=FORBIDDEN + 'User "system:serviceaccount:shop:default" cannot get resource "leases" in API group')
+        reason = 'User "system:serviceaccount:shop:default" cannot get resource "leases" in API group "coordination.k8s.io"'
+        self.fault(action="refuse", code=403, resource="leases", message=FORBIDDEN + reason)
         pod = self.pod(FIRST)
         self.shows("forbidden", pod.text)
         self.request("DELETE", "/leasehold/faults")
@@ -152,8 +153,8 @@ class Troubleshooting(Shop):
         self.shows("check", self.pod(FIRST, "--check=false", "--check-interval=1s").text)
 
     def test_lost_renewals(self) -> None:
-        leader = self.leader()
-        self.fault(action="hang", verb="update")
+        leader = self.leader("--user-agent=cut-off")
+        self.fault(action="hang", user_agent="cut-off")
         leader.says("could not be renewed in time")
         self.shows("no-leader", lambda: self.output_of("status", "reports"))
         self.request("DELETE", "/leasehold/faults")
