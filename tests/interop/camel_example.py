@@ -19,6 +19,7 @@ from interop.realserver import REPOSITORY
 from interop.stages_world import boot_ns
 from support import LEASEHOLD
 from support.candidate import Candidate, run_command
+from support.manual import assert_shown
 from support.overlap import overlapping, stretches_of
 from support.process import is_alive, wait_for
 from support.server import DevServer, free_port
@@ -158,6 +159,21 @@ def test_the_application_exits_and_does_not_lead(tmp_path: pathlib.Path, before:
 
 
 # ---- the few lines of the manual ----
+
+def test_the_manual_shows_the_log(tmp_path: pathlib.Path) -> None:
+    with DevServer(LEASEHOLD, kubeconfig=tmp_path / "kubeconfig") as server, contextlib.ExitStack() as ends:
+        run = (LEASEHOLD, "run", "shop", "--kubeconfig", server.kubeconfig, "--lease-duration=10m")
+        leader = ends.enter_context(contextlib.closing(Candidate("leader", tmp_path, ("env", "POD_NAME=shop-5f6d8-k8s2p", *run, "--", "sleep", "600"))))
+        leader.says("leading;")
+
+        shop = ends.enter_context(contextlib.closing(Shop("shop", tmp_path, (*run, "--warm", "--"), camel_shop.plain())))
+        shop.says("Prepared to lead", PATIENCE_S)
+        assert_shown("docs/camel.md", "standby", shop.text())
+
+        leader.terminate()
+        wait_for(lambda: re.search(r"Writing a report with token \d+\n", shop.text()), shop.tell, PATIENCE_S, 0.2)
+        assert_shown("docs/camel.md", "leader", shop.text())
+
 
 def block_of_manual(language: str) -> str:
     blocks = re.findall(rf"(?ms)^```{language}\n(.*?)^```", (REPOSITORY / "docs/camel.md").read_text())
