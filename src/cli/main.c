@@ -62,8 +62,8 @@ static const struct command commands[] = {
     { "release", "release GROUP... --local-lock FILE|--holder-is-dead HOLDER [OPTIONS]",
       "free the lock of a candidate that was killed; see also resign", cli_release, release_flags, OBSERVER | SETTING_FOR_RELEASE,
       COMMAND_ASKS_NOBODY, "local-lock cgroup children-hold-lock keep-running holder-is-dead namespace context" },
-    { "doctor", "doctor [GROUP] [OPTIONS]", "check settings, server, permissions, clock and lock, and say what to do", doctor, doctor_flags,
-      CANDIDATE | OBSERVER | MEMBERS, COMMAND_JUDGES_OPTIONS, "namespace pid lease-duration context" },
+    { "doctor", "doctor [GROUP] [OPTIONS] [-- CMD [ARGUMENTS]]", "check settings, server, permissions, clock and lock, and say what to do",
+      doctor, doctor_flags, CANDIDATE | OBSERVER | MEMBERS, COMMAND_JUDGES_OPTIONS, "namespace pid lease-duration context" },
     { "dev", "dev [OPTIONS] [-- CMD [ARGUMENTS]]", "run an API server for tests", dev, dev_flags, 0, COMMAND_RUNS_CMD | COMMAND_READS_WORDS,
       NULL },
     { "completion", "completion bash|zsh|fish", "print the completion script of a shell", cli_completion, NULL, 0, COMMAND_READS_WORDS,
@@ -185,7 +185,8 @@ static int finish(int code)
 int main(int argc, char **argv)
 {
     fill_standard_descriptors();
-    cli_inject_prepare();
+    memcpy(inject_flags, run_flags, FLAGS * sizeof *run_flags);
+    memcpy(doctor_flags, run_flags, FLAGS * sizeof *run_flags);
     /* kubectl finds its plugins by their file names. */
     const char *slash = argc > 0 ? strrchr(argv[0], '/') : NULL, *called = slash ? slash + 1 : argc > 0 ? argv[0] : "";
     if (strcmp(called, "kubectl_complete-leasehold") == 0)

@@ -30,7 +30,7 @@ class Doctor(World):
     def examine(self, *arguments, **environment):
         """{what: [(result, finding, advice)]}. The grades depend on the slowest answer, so a report that a stall has hit does not count."""
         for _ in range(5):
-            result = self.leasehold("doctor", *arguments, "-o", "json", env={**self.environment, **environment})
+            result = self.leasehold("doctor", "-o", "json", *arguments, env={**self.environment, **environment})
             if all(float(ms) < 500 for ms in re.findall(r"all within (\S+) ms", result.stdout)):
                 break
         findings = {}
@@ -66,15 +66,16 @@ class Doctor(World):
         self.use_default_times()
         findings = self.examine("g", "--lease-duration", "60s")
         # The figures are those of tests/unit/settings/test_meaning.c; a slow machine answers later.
-        self.one(findings, "outage", "ok", "does not stop the leader's work, whenever it begins; one of 40s always does (with the library; ")
+        self.one(findings, "outage", "ok", "does not stop the leader's work, whenever it begins; one of ")
+        self.one(findings, "library", "ok", "does not stop the leader's work, whenever it begins; one of 40s always does")
         self.one(findings, "failover", "ok", "at most 1m later; after a planned stop, two requests after the end of the work (about ")
-        self.one(findings, "requests", "ok", "4.5 requests a minute with any number of replicas")
+        self.one(findings, "requests", "ok", "30 requests a minute with any number of replicas")
         self.one(self.examine("--retry-period", "8s"), "outage", "warn", "even a short API outage", "longer lease-duration")
         findings = self.examine("--stop-timeout", "14s")
         self.one(findings, "outage", "warn", "API outage", "shorter stop-timeout")
-        self.one(findings, "requests", "warn", "889 requests a minute", "shorter stop-timeout")
+        self.one(findings, "requests", "warn", "1500 requests a minute", "shorter stop-timeout")
         # Without a server the settings are known all the same, but no wrong ones.
-        self.one(self.examine("--server", "http://127.0.0.1:1", "--timeout", "5s"), "outage", "ok", "up to 4.2s")
+        self.one(self.examine("--server", "http://127.0.0.1:1", "--timeout", "5s"), "library", "ok", "up to 4.2s")
         self.assertNotIn("outage", self.examine("--renew-deadline", "15s"))
         self.fault(action="refuse", code=403, verb="watch", resource="leases", namespace="default")
         findings = self.examine("g")
@@ -142,6 +143,7 @@ class Doctor(World):
             self.one(findings, "settings", "ok", "lease-duration 30s, renew-deadline 20s, renew-interval 5s")
             self.one(findings, "settings", "ok", f"those of `leasehold run` with PID {run.pid}")
             self.one(findings, "outage", "ok", "one of 25s", "")  # longer than the renew deadline, since `run` kills the worker in time
+            self.assertNotIn("library", str(findings))
             self.one(findings, "lock", "ok", "leads with Lease theirs")
         for arguments in (("other", "--pid", run.pid), ("--pid", os.getpid())):
             result = self.leasehold("doctor", *arguments)
@@ -168,7 +170,8 @@ class Doctor(World):
             result = subprocess.run([*inside, *group], env=clean_environment(HOME="/"), capture_output=True, text=True)
             self.assertIn("those of `leasehold run` with PID 1, checked as its user\n", result.stdout)
             self.assertIn("leads with Lease theirs", result.stdout)
-        self.assertNotIn("those of", subprocess.run([*inside, "other"], env=self.environment, capture_output=True, text=True).stdout)
+        for words in (("other",), ("g", "--", "true"), ("g", "--config", "/dev/null")):
+            self.assertNotIn("with PID", subprocess.run([*inside, *words], env=self.environment, capture_output=True, text=True).stdout)
 
     def test_a_leader_and_a_stranger(self):
         _, events = self.candidate("g", "a")
@@ -186,6 +189,79 @@ class Doctor(World):
         findings = self.examine(LEASEHOLD_RENEW_DEADLINE="15s")
         self.one(findings, "settings", "fail", "LEASEHOLD_RENEW_DEADLINE", "change them together")
         self.one(findings, "server", "ok", "answers")  # the rest is looked at all the same
+
+    def ways(self, **options):
+        """The same options as words, as variables, and in a file: (arguments, environment)."""
+        file = self.folder / "settings"
+        file.write_text("".join(f"{name.replace('_', '-')} = {value}\n" for name, value in options.items()))
+        return (([f"--{name.replace('_', '-')}={value}" for name, value in options.items()], {}),
+                ([], {f"LEASEHOLD_{name.upper()}": value for name, value in options.items()}),
+                (["--config", file], {}))
+
+    def test_what_run_rejects_fails_with_the_same_words(self):
+        offline = ("--kubeconfig", self.folder / "none")  # the settings are judged without a server, too
+        for options in ({"rerun": "yes"}, {"lock": "configmap", "on_outage": "pause"}, {"on_outage": "wait"}, {"slots": "0"}, {"once_every": "1s"},
+                        {"slots": "2", "lock_name": "x"}, {"stop_signal": "NONE"}, {"cleanup": "true", "cleanup_timeout": "1h"}):
+            for words, variables in self.ways(**options):
+                with self.subTest(options=options, words=words):
+                    run = self.leasehold("run", "g", *words, "--", "true", env={**self.environment, **variables})
+                    self.assertEqual(run.returncode, 2, run)
+                    reason = run.stderr.strip().removeprefix("leasehold run: ").partition("; usage")[0]
+                    self.one(self.examine("g", *words, *offline, **variables), "settings", "fail", reason)
+        self.assertIsNone(self.examine("--on-outage=wait", *offline)["settings"][0][2], "the advice is for durations")
+
+    def test_the_times_are_those_of_run(self):
+        self.use_default_times()
+        for words in ((), ("--on-outage=pause",), ("--cleanup=true",), ("--lease-duration=1m",)):
+            said = self.leasehold("run", "g", "-v", *words, "--", "true").stderr
+            findings = self.examine("g", *words, "--kubeconfig", self.folder / "none")
+            for what in ("outage", "failover", "requests"):
+                self.assertIn(findings[what][0][1], said)
+            self.assertEqual("library" in findings, words in ((), ("--lease-duration=1m",)))
+
+    def test_the_permissions_of_slots(self):
+        for name in ("g", "g-1"):
+            self.fault(action="refuse", code=403, resource="leases", name=name)
+        findings = self.examine("g", LEASEHOLD_SLOTS="2")
+        self.one(findings, "rights", "ok", "update leases/g-0")
+        self.one(findings, "rights", "fail", "to update leases/g-1 in namespace default is not allowed")
+        self.one(findings, "rights", "warn", "to update leases/g in namespace default is not allowed")
+
+    def test_a_pasted_command_line(self):
+        mark = self.folder / "started"
+        findings = self.examine("--one-of", "a,b", "--warm-announces", "--", "touch", mark, "--pid")
+        self.one(findings, "settings", "warn", "--warm-announces has no effect without --warm")
+        for group in "ab":
+            self.one(findings, "lock", "ok", f"there is no Lease {group}")
+        self.assertFalse(mark.exists())
+        self.one(self.examine("--one-of", "A!," + "b" * 300), "settings", "fail", "A!")
+
+    def test_a_job_needs_no_key_for_outlive(self):
+        """Without --rerun it keeps the short lease, and creates its lock."""
+        findings = self.examine("g", "--once-every=1h", "--outlive=1h", "--outlive-key-file", self.folder / "none")
+        self.assertEqual([f for what in ("key", "lock", "rights") for f in findings.get(what, []) if f[0] != "ok"], [])
+
+    def test_variables_of_run_leave_the_report_as_it_is(self):
+        variables = {"LEASEHOLD_OUTPUT": "json", "LEASEHOLD_PID": "1", "LEASEHOLD_TIMEOUT": "never", "LEASEHOLD_SLOTS": "2"}
+        report = self.leasehold("doctor", env={**self.environment, **variables}).stdout
+        self.assertIn("ok    settings: ", report)
+        self.assertNotIn(" lock: ", report, "there is no GROUP")
+
+    def test_a_lock_that_it_may_not_read_can_exist(self):
+        self.fault(action="refuse", code=403, resource="leases", verb="create")
+        self.one(self.examine("g"), "rights", "fail", "the lock does not exist")
+        self.fault(action="refuse", code=403, resource="leases")
+        self.assertNotIn("does not exist", str(self.examine("g")))
+
+    def test_options_of_run_override_those_of_the_process(self):
+        run = self.spawn(LEASEHOLD, "run", "g", "--slots=1", "--", "sleep", "1000", stderr=subprocess.DEVNULL)
+        candidate, events = self.candidate("h", "a")
+        wait_for(lambda: self.saw(events, "started_leading") and self.leasehold("status", "g-0").returncode == 0, "both leaders")
+        self.assertNotIn("g-1", str(self.examine("--pid", run.pid, LEASEHOLD_SLOTS="2")))
+        self.one(self.examine("--pid", run.pid, "--slots=2"), "lock", "ok", "there is no Lease g-1")
+        result = self.leasehold("doctor", "--pid", candidate.pid, "--slots=2")
+        self.assertEqual((result.returncode, result.stdout), (2, ""), result)
+        self.assertIn("--slots is checked only for `run`", result.stderr)
 
     def test_no_server(self):
         findings = self.examine("--server", "http://127.0.0.1:1", "--timeout", "5s")
@@ -249,7 +325,7 @@ class Doctor(World):
             server.server_close()
 
     def test_bad_command_lines(self):
-        for arguments in (("a", "b"), ("A!",), ("--timeout", "5"), ("--timeout", "never"), ("g", "--", "x"), ("--lock", "paper")):
+        for arguments in (("a", "b"), ("A!",), ("--timeout", "5"), ("--timeout", "never"), ("--lock", "paper")):
             result = self.leasehold("doctor", *arguments, *self.times)
             self.assertEqual((result.returncode, result.stdout), (2, ""), (arguments, result))
             self.assertEqual(len(result.stderr.strip().splitlines()), 1, result.stderr)

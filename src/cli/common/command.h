@@ -36,7 +36,7 @@ enum command_trait {
     COMMAND_PRINTS_TABLES = 1 << 2,  /* accepts -o wide, name and yaml */
     COMMAND_ASKS_NOBODY = 1 << 3,    /* its credential plugin must not prompt at the terminal */
     COMMAND_READS_WORDS = 1 << 4,    /* reads `words` itself, and has no flags but its own */
-    COMMAND_JUDGES_OPTIONS = 1 << 5, /* applies flags_rules.h itself */
+    COMMAND_JUDGES_OPTIONS = 1 << 5, /* takes the options of `run` to check them, and applies flags_rules.h itself */
     COMMAND_IS_FOR_POD = 1 << 6,     /* its options are for a Pod, so the variables and files of this machine do not count */
 };
 
@@ -88,6 +88,8 @@ struct arguments {
  * A file of settings may contain the options `file_flags`, whatever the command. So one file can serve all commands. */
 bool flags_parse(const struct command *command, const struct flag *file_flags, bool asks_nobody, int argc, char **argv,
                  struct arguments *ret, int *ret_code);
+/* Takes the command's own options from environment and file, as with COMMAND_RUNS_LONG. Returns false after printing an error. */
+bool flags_complete(struct arguments *a);
 void flags_free(struct arguments *a);
 /* Prints the error in the operands, and the usage. Returns EXIT_USAGE. */
 int flags_refuse(const struct arguments *a, const char *message);

@@ -89,7 +89,7 @@ static void make_options(struct reader *r)
     add_option(r, &count, "verbose", no_argument, 'v', 'v');
     add_option(r, &count, "config", required_argument, OPTION_CONFIG, 0);
     add_option(r, &count, "help", optional_argument, 'h', 'h');
-    if (r->command->traits & COMMAND_RUNS_CMD)
+    if (r->command->traits & (COMMAND_RUNS_CMD | COMMAND_JUDGES_OPTIONS))
         add_abbreviations(r, &count);
 }
 
@@ -347,7 +347,7 @@ static int find_configured(struct reader *r, const char *name, char where[64], c
 static int apply_configured(struct reader *r)
 {
     char where[64], *value;
-    for (size_t i = 0; i < r->flags_count; i++) {
+    for (size_t i = 0; r->flags && r->flags[i].name; i++) {
         const char *given = r->a->switched_off[i] ? "no" : r->a->values[i];
         if (given && options_set_other(r->a->options, r->flags[i].name, given[0] ? given : "yes", "option") < 0) {
             cli_log(r->command->name, "out of memory");
@@ -477,6 +477,12 @@ bool flags_parse(const struct command *command, const struct flag *file_flags, b
         *ret_code = EXIT_OK;
     flags_free(ret);
     return false;
+}
+
+bool flags_complete(struct arguments *a)
+{
+    struct reader r = { .command = a->command, .flags = a->command->flags, .a = a };
+    return apply_configured(&r) == 1;
 }
 
 void flags_free(struct arguments *a)

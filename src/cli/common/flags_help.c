@@ -218,6 +218,8 @@ void flags_print_help(const struct command *command, bool all)
     flags_print_usage(command);
     if (command->traits & COMMAND_RUNS_LONG)
         printf("All candidates with the same GROUP, a name of your choice, elect one leader.\n");
+    if (command->traits & COMMAND_JUDGES_OPTIONS)
+        printf("It takes the options, variables and files of `run`, but does not start CMD.\n");
     printf("\nOptions, with their defaults in brackets:\n");
     print_first(command);
     flags_visit(command, count_flag, &count);

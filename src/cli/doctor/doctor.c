@@ -14,9 +14,9 @@
 #include "settings/locks.h"
 #include "base/time_text.h"
 
-enum { FLAG_TIMEOUT, FLAG_PID, FLAGS };
+enum { FLAG_TIMEOUT = FLAGS, FLAG_PID, DOCTOR_FLAGS };
 
-const struct flag doctor_flags[FLAGS + 1] = {
+struct flag doctor_flags[DOCTOR_FLAGS + 1] = {
     [FLAG_TIMEOUT] = { "timeout", 0, "DURATION", "how long to wait for each answer of the server [10s]" },
     [FLAG_PID] = { "pid", 0, "PID",
                    "use the options and environment of this running candidate [the one that init or the container runtime has started]" },
@@ -66,27 +66,44 @@ static int print_report(const struct doctor_report *r, bool json, const char *gr
     return doctor_failed(r) ? EXIT_FAILED : EXIT_OK;
 }
 
+/* Lets the options of `run` on our command line override those of the process. Returns false after printing an error. */
+static bool override(struct doctor_run *run, const struct arguments *a, const char *group)
+{
+    for (size_t i = 0; i < FLAGS; i++) {
+        if (!a->values[i] && !a->switched_off[i])
+            continue;
+        if (run->arguments.command->flags != run_flags) {
+            cli_log("doctor", "--%s is checked only for `run`, and process %d is none", run_flags[i].name, (int)run->pid);
+            return false;
+        }
+        run->arguments.values[i] = a->values[i];
+    }
+    doctor_run_read(run, group);
+    return true;
+}
+
 /* Replaces our options by those of the process that campaigns for this group, if there is one. The options on our command line count more.
- * Returns false after printing an error. */
+ * With CMD or --config, the user asks about these, and not about a process. Returns false after printing an error. */
 static bool take_options(struct arguments *a, const struct command *commands, const char *group, struct doctor_run *run)
 {
     int pid = 0;
     if (!flags_number(a, FLAG_PID, INT_MAX, &pid))
         return false;
-    if (doctor_run_find(commands, pid, group, run)) {
-        options_move(run->options, a->given);
+    bool names_file = a->config && a->config != getenv("LEASEHOLD_CONFIG");
+    bool may_search = pid || !(a->rest || names_file);
+    if (may_search && doctor_run_find(commands, pid, group, run)) {
+        options_move(run->arguments.options, a->given);
         leasehold_options_unref(a->options);
-        a->options = run->options;
+        a->options = run->arguments.options;
         a->given = NULL;
-        a->config = run->config[0] ? run->config : NULL;
-        return true;
+        a->config = run->arguments.config;
+        return override(run, a, group);
     }
-    if (pid)
-        cli_log("doctor", "process %d is no leasehold that campaigns%s%s, or belongs to another user", pid, group ? " for " : "",
-                group ? group : "");
-    else if (group)
-        snprintf(run->groups[run->group_count++], sizeof run->groups[0], "%s", group);
-    return pid == 0;
+    if (!pid)
+        return doctor_run_assume(&commands[0], a, run);
+    cli_log("doctor", "process %d is no leasehold that campaigns%s%s, or belongs to another user", pid, group ? " for " : "",
+            group ? group : "");
+    return false;
 }
 
 static int examine(struct arguments *a, const struct command *commands, struct doctor_run *run)
@@ -94,7 +111,7 @@ static int examine(struct arguments *a, const struct command *commands, struct d
     const char *group = a->operands_count ? a->operands[0] : NULL;
     char message[MESSAGE_MAX];
     int64_t timeout_ns = INT64_C(10000000000);
-    if (a->operands_count > 1 || a->rest)
+    if (a->operands_count > 1)
         return flags_refuse(a, "takes one GROUP or none");
     if (!flags_duration(a, FLAG_TIMEOUT, &timeout_ns) || !take_options(a, commands, group, run))
         return EXIT_USAGE;

@@ -8,11 +8,10 @@
 
 #include <stdbool.h>
 #include <stddef.h>
-#include <limits.h>
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "cli/common/command.h"
+#include "cli/run/config.h"
 #include "election/record.h"
 #include "election/settings.h"
 #include "service_state/transport.h"
@@ -57,12 +56,14 @@ bool doctor_failed(const struct doctor_report *r);
 
 struct doctor_settings {
     const char *message; /* NULL: the settings are valid; else the rule that they break */
+    bool has_bad_option; /* `message` is about an option of `run`, and not about durations that contradict each other */
     struct election_settings election;
-    const char *lock;        /* "lease", "configmap" */
-    const char *file;        /* the options file; NULL: none */
-    const char *environment; /* names of the environment variables that are used, like "A, B"; "": none */
-    const char *process;     /* the process whose options these are, like "`leasehold run` (PID 1)"; "": none */
-    bool interval_given;     /* renew-interval was set, and is not a third of renew-deadline */
+    struct election_settings library; /* what a library makes of the same settings; all 0: they are not for a library */
+    const char *lock;                 /* "lease", "configmap" */
+    const char *file;                 /* the options file; NULL: none */
+    const char *environment;          /* names of the environment variables that are used, like "A, B"; "": none */
+    const char *process;              /* the process whose options these are, like "`leasehold run` (PID 1)"; "": none */
+    bool interval_given;              /* renew-interval was set, and is not a third of renew-deadline */
 };
 
 void doctor_judge_settings(const struct doctor_settings *s, struct doctor_report *r);
@@ -129,7 +130,7 @@ struct doctor_rights {
     struct doctor_right list[DOCTOR_RIGHTS_MAX];
     size_t count;
     const char *namespace_;
-    bool lock_exists;
+    bool lock_may_exist;
 };
 
 void doctor_judge_rights(const struct doctor_rights *rights, struct doctor_report *r);
@@ -231,19 +232,20 @@ void doctor_judge_machine(const struct doctor_machine *m, struct doctor_report *
 
 /* ---- run.c ---- */
 
-/* A running `leasehold run`, `candidate` or `sidecar`. */
+/* The candidate to examine: a running `leasehold run`, `candidate` or `sidecar`, or else the `run` that our own options would start. */
 struct doctor_run {
-    pid_t pid;
-    const char *command;
-    leasehold_options *options; /* owned by the caller */
-    char config[PATH_MAX];      /* its file of settings; "": none */
+    pid_t pid; /* 0: it does not run */
     char groups[DOCTOR_GROUPS_MAX][SETTING_NAME_MAX + 1];
     size_t group_count;
     size_t left_out;            /* number of further groups */
     char **words;               /* its command line */
-    struct arguments arguments; /* what these words mean; its options are borrowed from `options` */
+    struct arguments arguments; /* what these words mean; its options are owned by the caller */
+    bool may_be_library;        /* it does not run, and has neither CMD nor an option that only `run` takes */
     bool has_environment;       /* its environment could be read */
     bool has_changed_user;      /* we are its user now */
+    struct run_config config;   /* the results of run_config_read(); for other commands only those of options_election() */
+    int error;
+    char message[FLAGS_MESSAGE_MAX];
 };
 
 /* Reads the options of the process `pid` if it campaigns for `group`; NULL: for any group. `pid` 0: of the process that was started by init
@@ -251,20 +253,23 @@ struct doctor_run {
  * process belongs to another user, we become this user. `commands` is the table of all commands. Returns false if there is no such
  * process. */
 bool doctor_run_find(const struct command *commands, pid_t pid, const char *group, struct doctor_run *ret);
+/* Finds what run->arguments mean, and their groups. An error becomes a finding, and does not end the examination. */
+void doctor_run_read(struct doctor_run *run, const char *group);
+/* Reads our arguments as the command `run` would, but GROUP and CMD may be missing. Returns false after printing an error. */
+bool doctor_run_assume(const struct command *command, const struct arguments *a, struct doctor_run *ret);
 /* Frees all but the options. */
 void doctor_run_free(struct doctor_run *run);
 
 /* ---- gather.c ---- */
 
-/* Runs all checks in order. `run` has the groups; without any, no lock is checked. Its pid is 0 if the options are not those of a process.
- * `timeout_ns` limits each request. */
+/* Runs all checks in order. `run` has the groups; without any, no lock is checked. `timeout_ns` limits each request. */
 void doctor_examine(const struct arguments *a, const struct doctor_run *run, int64_t timeout_ns, struct doctor_report *r);
 
 /* ---- doctor.c ---- */
 
-extern const struct flag doctor_flags[];
+extern struct flag doctor_flags[]; /* main() fills in those of `run`, which come first */
 
-/* `commands` is the table of all commands. Returns the exit code. */
+/* `commands` is the table of all commands, and begins with `run`. Returns the exit code. */
 int cli_doctor(struct arguments *a, const struct command *commands);
 
 #endif

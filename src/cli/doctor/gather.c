@@ -17,7 +17,6 @@
 #include "cli/common/api.h"
 #include "base/fd.h"
 #include "cli/doctor/doctor.h"
-#include "cli/run/config.h"
 #include "cli/common/flags_rules.h"
 #include "cli/common/list.h"
 #include "io/peer.h"
@@ -55,6 +54,7 @@ struct examination {
     struct api *api;
     const char *namespace_, *lock_name; /* lock_name is "" if no group was given */
     struct lock_address lock;           /* has these names, if a group was given */
+    struct lock_address base_lock;      /* slot 0 uses it, too; see cli/common/slots.h */
     int64_t timeout_ns;
     struct doctor_settings settings;
     struct doctor_clock clock;
@@ -109,19 +109,22 @@ static void list_environment(char *ret, size_t size)
     }
 }
 
-static void examine_settings(struct examination *x, char message[MESSAGE_MAX], char *environment, size_t size)
+static void examine_settings(struct examination *x, char *environment, size_t size)
 {
-    char process[128];
+    char process[128], message[MESSAGE_MAX];
     list_environment(environment, size);
     x->settings = (struct doctor_settings){ .lock = x->dialect->name, .file = x->a->config, .environment = environment };
     if (x->run->pid) {
-        snprintf(process, sizeof process, "`leasehold %s` with PID %d%s%s", x->run->command, (int)x->run->pid,
+        snprintf(process, sizeof process, "`leasehold %s` with PID %d%s%s", x->run->arguments.command->name, (int)x->run->pid,
                  x->run->has_changed_user ? ", checked as its user" : "", x->run->has_environment ? "" : ", without its environment");
         x->settings.process = process;
     }
     x->settings.interval_given = value_of(x, SETTING_RENEW_INTERVAL)[0] != '\0';
-    if (options_election(x->a->options, &x->settings.election, message) < 0)
-        x->settings.message = message;
+    x->settings.election = x->run->config.election;
+    x->settings.message = x->run->error ? x->run->message : NULL;
+    x->settings.has_bad_option = x->run->error == LEASEHOLD_ERR_OPTION;
+    if (x->run->may_be_library)
+        (void)options_election(x->a->options, &x->settings.library, message); /* it stays 0 after an error */
     doctor_judge_settings(&x->settings, x->report);
     doctor_judge_origins(x->a->options, x->report);
     doctor_judge_effects(x->a->options, &x->settings, x->report);
@@ -257,9 +260,15 @@ static void need_lock(const struct examination *x, struct doctor_rights *rights)
     rights->list[rights->count - 1].is_unwanted = x->settings.election.outlive_ns != 0;
 }
 
-static void need_others(const struct examination *x, struct doctor_rights *rights)
+static void need_others(struct examination *x, struct doctor_rights *rights)
 {
     static const char pods[] = "deploy/rbac-pods.yaml", notices[] = "deploy/rbac-notices.yaml";
+    static const char too_many[] = "slot 0 does not see candidates without --slots, so there can be one worker too many";
+    const char *base_group = x->group && !x->dialect->shared ? x->run->config.base_group : NULL;
+    if (base_group && locks_find(x->a->options, LOCK_NAMED, x->namespace_, base_group, &x->base_lock)) {
+        need(rights, "get", x->dialect->api_group, x->dialect->resource, role_file(x), false, too_many)->name = x->base_lock.name;
+        need(rights, "update", x->dialect->api_group, x->dialect->resource, role_file(x), false, too_many)->name = x->base_lock.name;
+    }
     if (value_of(x, SETTING_SELECTOR)[0]) {
         need(rights, "get", "", "pods", pods, false, "the address of the leader's Pod is not shown");
         need(rights, "list", "", "pods", pods, true, "the members (--selector) cannot be listed");
@@ -312,10 +321,10 @@ static void review_all(struct examination *x, struct doctor_rights *rights, char
     }
 }
 
-static void examine_rights(struct examination *x, bool lock_exists)
+static void examine_rights(struct examination *x, bool lock_may_exist)
 {
     char message[STATUS_MESSAGE_MAX + 1] = "";
-    struct doctor_rights rights = { .namespace_ = x->namespace_, .lock_exists = lock_exists };
+    struct doctor_rights rights = { .namespace_ = x->namespace_, .lock_may_exist = lock_may_exist };
     need_lock(x, &rights);
     need_others(x, &rights);
     review_all(x, &rights, message, sizeof message);
@@ -561,7 +570,7 @@ static void examine_lock(struct examination *x)
         request_lock_path(x->dialect, x->namespace_, x->lock_name, path, sizeof path);
     sample(x, path, &x->latency, &last);
     x->latency.message = last.message;
-    examine_rights(x, x->group && last.status == 200);
+    examine_rights(x, x->group && last.status != 404);
     if (x->group)
         try_write(x, &last);
     try_watch(x);
@@ -616,13 +625,12 @@ static int try_timer(void)
 /* Without a running candidate, `run` would have our own capabilities. Other commands start no worker. */
 static void examine_reach(const struct doctor_run *run, struct doctor_machine *m)
 {
-    bool is_run = run->pid && strcmp(run->command, "run") == 0;
-    if (run->pid && !is_run)
+    if (run->arguments.command->flags != run_flags)
         return;
 
     int proc_fd = open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    m->reach = reach_of(proc_fd, is_run ? run->pid : getpid());
-    m->allows_new_privs = is_run && run->arguments.values[FLAG_ALLOW_NEW_PRIVS];
+    m->reach = reach_of(proc_fd, run->pid ? run->pid : getpid());
+    m->allows_new_privs = run->arguments.values[FLAG_ALLOW_NEW_PRIVS] != NULL;
     fd_close(proc_fd);
 }
 
@@ -647,13 +655,13 @@ static void examine_machine(const struct doctor_run *run, bool lacks_timer, stru
 
 void doctor_examine(const struct arguments *a, const struct doctor_run *run, int64_t timeout_ns, struct doctor_report *r)
 {
-    char message[MESSAGE_MAX], environment[DOCTOR_TEXT_MAX / 2];
+    char environment[DOCTOR_TEXT_MAX / 2];
     const char *group = run->group_count ? run->groups[0] : NULL;
     struct examination x = { .a = a, .run = run, .group = group, .timeout_ns = timeout_ns, .report = r };
     x.dialect = options_dialect(a->options);
     x.lock_name = x.dialect->shared || locks_name_one_lease(a->options) ? options_value(a->options, SETTING_LOCK_NAME) : "";
-    examine_settings(&x, message, environment, sizeof environment);
-    flags_rules_apply(run->pid ? &run->arguments : a, find_broken_rule, r);
+    examine_settings(&x, environment, sizeof environment);
+    flags_rules_apply(run->may_be_library ? a : &run->arguments, find_broken_rule, r);
     examine_key(&x);
     signal(SIGCHLD, SIG_DFL);
     unsigned missing = platform_check(PLATFORM_ALL, find_missing_call, &x);
@@ -668,7 +676,7 @@ void doctor_examine(const struct arguments *a, const struct doctor_run *run, int
         if (run->left_out) {
             doctor_find(r, DOCTOR_WARN, "lock", "only the first %zu of %zu slots were examined", run->group_count,
                         run->group_count + run->left_out);
-            doctor_advise(r, "give the name of another slot as GROUP");
+            doctor_advise(r, "give the name of another slot as GROUP, without the option slots");
         }
     }
     doctor_judge_meaning(&x.settings, &x.latency, &x.watch, r);

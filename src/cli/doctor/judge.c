@@ -74,7 +74,8 @@ void doctor_judge_settings(const struct doctor_settings *s, struct doctor_report
              s->environment);
     if (s->message) {
         doctor_find(r, DOCTOR_FAIL, "settings", "%s%s", s->message, from);
-        doctor_advise(r, "change them together; `leasehold run --help` has the defaults, which fit each other");
+        if (!s->has_bad_option)
+            doctor_advise(r, "change them together; `leasehold run --help` has the defaults, which fit each other");
         return;
     }
     setting_duration_text(s->election.lease_duration_ns, lease);
@@ -237,7 +238,7 @@ static void judge_denied(const struct doctor_rights *rights, const struct doctor
 {
     char what[320], rule[DOCTOR_TEXT_MAX];
     what_of(right, what, sizeof what);
-    bool fails = right->must && !(right->is_create && rights->lock_exists);
+    bool fails = right->must && !(right->is_create && rights->lock_may_exist);
     doctor_find(r, fails ? DOCTOR_FAIL : DOCTOR_WARN, "permissions", "to %s in namespace %s is not allowed%s%s%s: %s", what,
                 rights->namespace_, right->reason[0] ? " (" : "", right->reason, right->reason[0] ? ")" : "",
                 right->must && !fails ? "if the lock is deleted, no candidate can create it" : right->use);
@@ -413,14 +414,17 @@ void doctor_judge_meaning(const struct doctor_settings *s, const struct doctor_l
             continue;
         }
         meaning_text(&m, topic, text);
-        bool assumes_library = topic == MEANING_OUTAGE && !s->process;
-        doctor_find(r, odd ? DOCTOR_WARN : DOCTOR_OK, names[topic], "%s%s", text,
-                    assumes_library ? " (with the library; `leasehold run -v` prints its own times)" : "");
+        doctor_find(r, odd ? DOCTOR_WARN : DOCTOR_OK, names[topic], "%s", text);
         if (odd && s->election.stop_timeout_ns > lease_ns / 2)
             doctor_advise(r, "set a shorter stop-timeout or a longer lease-duration: the leader must renew before the time to stop begins");
         else if (odd)
             doctor_advise(r, "set a longer lease-duration, and leave out renew-deadline, renew-interval, retry-period and jitter: their "
                              "defaults fit it");
+    }
+    if (s->library.lease_duration_ns) {
+        const struct meaning of_library = meaning_of(&s->library, longest_ns, true);
+        meaning_text(&of_library, MEANING_OUTAGE, text);
+        doctor_find(r, DOCTOR_OK, "library", "the figures above are those of `run`; with a library, %s", text);
     }
 }
 

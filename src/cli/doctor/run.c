@@ -1,5 +1,5 @@
-/* Finds the `leasehold run` that `doctor` stands beside, and takes over its options and environment. In a Pod, `kubectl exec` starts
- * `doctor` with the environment of the container, but without the options of `run`. */
+/* Finds the candidate that `doctor` examines: a process beside it, or else the `run` that its own arguments would start. In a Pod,
+ * `kubectl exec` starts `doctor` with the environment of the container, but without the options of `run`. */
 #include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
@@ -8,9 +8,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "cli/common/log.h"
 #include "cli/doctor/doctor.h"
-#include "cli/run/config.h"
 #include "supervisor/user.h"
 
 _Static_assert((int)DOCTOR_GROUPS_MAX >= (int)ONE_OF_MAX, "doctor examines all groups of --one-of");
@@ -100,11 +98,12 @@ static const struct command *find_command(const struct command *commands, char *
 /* Takes these groups of a command line, or only `group` if that is one of them. */
 static void take_groups(const struct arguments *a, const char *const *names, size_t count, const char *group, struct doctor_run *ret)
 {
+    char message[MESSAGE_MAX];
     bool all = !group || (a->operands_count > 0 && strcmp(group, a->operands[0]) == 0);
     for (size_t i = 0; i < count && ret->group_count < DOCTOR_GROUPS_MAX; i++)
-        if (all || strcmp(group, names[i]) == 0)
+        if ((all || strcmp(group, names[i]) == 0) && locks_group_is_good(a->options, names[i], message))
             snprintf(ret->groups[ret->group_count++], sizeof ret->groups[0], "%s", names[i]);
-    ret->left_out = all ? count - ret->group_count : 0;
+    ret->left_out = ret->group_count == DOCTOR_GROUPS_MAX ? count - ret->group_count : 0;
 }
 
 /* Older versions replace the commas of --one-of in their command line by NUL, so that the other groups look like operands. */
@@ -118,25 +117,20 @@ static void restore_commas(struct arguments *a)
     a->operands_count = 0;
 }
 
-/* Reads the arguments of a `leasehold run`. Its file of settings may have changed since it started, so an error does not end the
- * examination. Returns false if its groups are not known. */
-static bool take_run_config(struct arguments *a, const char *group, struct doctor_run *ret)
+void doctor_run_read(struct doctor_run *run, const char *group)
 {
-    struct run_config config;
-    char message[FLAGS_MESSAGE_MAX];
-    if (a->values[FLAG_ONE_OF])
-        restore_commas(a);
+    const struct arguments *a = &run->arguments;
+    run_config_free(&run->config);
+    if (a->command->flags == run_flags)
+        run->error = run_config_read(a, &run->config, run->message);
+    else
+        run->error = options_election(a->options, &run->config.election, run->message);
 
-    int error = run_config_read(a, &config, message);
-    if (error < 0 && error != LEASEHOLD_ERR_SETTINGS) /* invalid settings become a finding */
-        cli_log("run", "%s", message);
-
-    bool has_groups = config.group_count > 0;
-    take_groups(a, config.groups, config.group_count, group, ret);
-    if (config.options)
-        a->options->traits = config.options->traits;
-    run_config_free(&config);
-    return has_groups;
+    run->group_count = 0;
+    if (run->config.group_count > 0)
+        take_groups(a, run->config.groups, run->config.group_count, group, run);
+    else if (a->operands_count > 0)
+        take_groups(a, a->operands, 1, group, run);
 }
 
 /* `run` overwrites the secrets in its command line with x. */
@@ -210,7 +204,7 @@ bool doctor_run_find(const struct command *commands, pid_t pid, const char *grou
 {
     static char **theirs; /* used until this process ends */
     int count = 0, code;
-    struct arguments a;
+    struct arguments *a = &ret->arguments;
     uid_t user = geteuid();
     if (!pid && !(pid = find_process(commands, group)))
         return false;
@@ -224,29 +218,46 @@ bool doctor_run_find(const struct command *commands, pid_t pid, const char *grou
         return false;
     }
     environ = theirs ? theirs : ours;
-    *ret = (struct doctor_run){ .command = command->name, .has_environment = theirs != NULL, .has_changed_user = geteuid() != user };
-    if (flags_parse(command, run_flags, false, count - 1, words + 1, &a, &code)) {
-        bool has_groups = command->flags == run_flags && take_run_config(&a, group, ret);
-        if (!has_groups && a.operands_count > 0)
-            take_groups(&a, a.operands, 1, group, ret);
-        drop_overwritten(a.options);
-        ret->options = a.options;
-        snprintf(ret->config, sizeof ret->config, "%s", a.config ? a.config : "");
-        ret->arguments = a;
+    *ret = (struct doctor_run){ .words = words, .has_environment = theirs != NULL, .has_changed_user = geteuid() != user };
+    if (flags_parse(command, run_flags, false, count - 1, words + 1, a, &code)) {
+        if (a->values[FLAG_ONE_OF])
+            restore_commas(a);
+        drop_overwritten(a->options);
+        doctor_run_read(ret, group);
     }
-    ret->words = words;
     if (ret->group_count > 0) {
         ret->pid = pid;
         return true;
     }
     environ = ours;
-    ret->options = leasehold_options_unref(ret->options);
+    flags_free(a);
     return false;
+}
+
+bool doctor_run_assume(const struct command *command, const struct arguments *a, struct doctor_run *ret)
+{
+    struct arguments *of_run = &ret->arguments;
+    *of_run = *a;
+    of_run->command = command;
+    if (!flags_complete(of_run))
+        return false;
+
+    ret->may_be_library = !a->rest;
+    for (size_t i = 0; i < FLAGS; i++)
+        ret->may_be_library = ret->may_be_library && !of_run->values[i];
+
+    bool has_group = a->operands_count > 0 || of_run->values[FLAG_ONE_OF];
+    if (!has_group)
+        of_run->operands[of_run->operands_count++] = "any";
+    of_run->rest_count = 1;                      /* CMD is only counted */
+    doctor_run_read(ret, has_group ? NULL : ""); /* no group has the name "" */
+    return true;
 }
 
 void doctor_run_free(struct doctor_run *run)
 {
-    run->arguments.options = NULL;
-    flags_free(&run->arguments);
+    run_config_free(&run->config);
+    if (run->pid)
+        leasehold_options_unref(run->arguments.given);
     run->words = free_words(run->words);
 }

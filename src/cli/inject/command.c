@@ -32,11 +32,6 @@ struct flag inject_flags[INJECT_FLAGS + 1] = {
     [FLAG_RESOURCES] = { "helper-resources", 0, "LIST", "requests and limits of the added containers, like cpu=50m,memory=32Mi" },
 };
 
-void cli_inject_prepare(void)
-{
-    memcpy(inject_flags, run_flags, FLAGS * sizeof *run_flags);
-}
-
 /* Ends the program if there is no memory, so that no incomplete manifest is printed. */
 static void *allocate(size_t size)
 {

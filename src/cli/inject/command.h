@@ -4,9 +4,8 @@
 
 #include "cli/common/command.h"
 
-/* The options of `run`, and then its own. Call cli_inject_prepare() before the first use. */
+/* The options of `run`, which main() fills in, and then its own. */
 extern struct flag inject_flags[];
-void cli_inject_prepare(void);
 
 /* `run` and `release` are the commands that the Pod executes. Returns the exit code. */
 int cli_inject(struct arguments *a, const struct command *run, const struct command *release);

@@ -241,7 +241,7 @@ static void rights(void **state)
     doctor_judge_rights(&all, &r);
     found(&r, DOCTOR_FAIL, "to create leases", "deploy/rbac.yaml");
     r.count = 0;
-    all.lock_exists = true; /* of no use now, but later */
+    all.lock_may_exist = true; /* of no use now, but later */
     doctor_judge_rights(&all, &r);
     found(&r, DOCTOR_WARN, "if the lock is deleted, no candidate can create it", "verbs: [\"create\"]");
     r.count = 0;
