@@ -30,9 +30,9 @@ static void on_answer(void *user, const struct transport_answer *answer)
     struct pod pod;
     char name[MEMBER_NAME_MAX + 1];
     p->call = NULL;
-    bool read = answer->outcome == TRANSPORT_ANSWERED && answer->status == 200 && leader_pod_name(p->holder, name) &&
+    p->exists = answer->outcome == TRANSPORT_ANSWERED && answer->status == 200 && leader_pod_name(p->holder, name) &&
                 object_parse(answer->body, answer->body_size, &object) == 0 && pod_read(object, &pod) == 0 && strcmp(pod.name, name) == 0;
-    if (read)
+    if (p->exists)
         snprintf(p->address, sizeof p->address, "%s", pod.address);
     else
         service_log(p->service, LEASEHOLD_LOG_DEBUG, "%s: the Pod of %s is not known: %d %s", p->group_name, p->holder, answer->status,
@@ -73,6 +73,7 @@ void leader_pod_look_up(struct leader_pod *p, const char *holder)
     events_drop(&p->service->events, &p->changed);
     snprintf(p->holder, sizeof p->holder, "%s", holder);
     p->address[0] = '\0';
+    p->exists = false;
     if (p->holder[0] && !ask(p))
         service_report(p->service, &p->changed);
 }

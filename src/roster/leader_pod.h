@@ -16,6 +16,7 @@ struct leader_pod {
     const char *group_name, *namespace_; /* owned by the group */
     char holder[LEASEHOLD_IDENTITY_MAX + 1];
     char address[MEMBER_ADDRESS_MAX + 1]; /* "": not known */
+    bool exists;                          /* the server has confirmed that the holder's Pod exists */
     struct transport_call *call;          /* NULL: no request is under way */
     struct event_node changed;
 };

@@ -170,7 +170,7 @@ class Commands(World):
         # Each of these needs an answer of the server before it times out. They run side by side, so that they can have much time.
         self.fault(action="refuse", code=403, user_agent="tester")
         doubt = ["x is the holder, but has not renewed since"]
-        cases = (("g --for leader", doubt), ("g --for holder=x", doubt), ("missing --for leader", ["nobody leads"]),
+        cases = (("g --for leader", doubt), ("g --for holder=x", doubt), ("missing --for leader", ["there is no lock lease/missing", "nobody leads"]),
                  ("g --for none --user-agent tester", ["could not be read", "Role", "leases", "coordination.k8s.io"]))
         processes = [self.spawn(LEASEHOLD, "wait", *line.split(), "--timeout", "1500ms", stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
                      for line, _ in cases]

@@ -63,6 +63,7 @@ class Streams(World):
         self.assertEqual(self.holder("g"), "", "released")
 
     def test_readers_that_go_away_end_a_watch(self):
+        self.put_lease("g", {})
         watch = self.spawn(LEASEHOLD, "watch", "g", stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         watch.stdout.readline()
         watch.stdout.close()

@@ -80,9 +80,7 @@ static int print(const struct arguments *a, const struct view *v)
     else if (a->names)
         for (size_t i = 0; i < leasehold_members_count(v->members); i++)
             printf("%s\n", leasehold_members_name(v->members, i));
-    else if (leasehold_members_count(v->members) == 0)
-        cli_log("members", "no Pod here is a member; --selector chooses by labels, -n by namespace");
-    else
+    else if (leasehold_members_count(v->members) > 0)
         result = print_table(v, a->wide);
     if (result < 0)
         cli_log("members", "out of memory");
@@ -136,6 +134,10 @@ static int members_of(struct session *s, const struct arguments *a, int64_t unti
         session_complain(s, error);
     } else {
         code = await_members(s, r, g, a, until, &v);
+        if (code == EXIT_OK && g)
+            session_report_no_lock(s, g);
+        if (code == EXIT_OK && leasehold_members_count(v.members) == 0)
+            cli_log("members", MEMBER_NONE_HINT, leasehold_roster_namespace(r));
         if (code == EXIT_OK)
             code = print(a, &v);
     }

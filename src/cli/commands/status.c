@@ -14,6 +14,7 @@
 #include "cli/common/log.h"
 #include "cli/common/table.h"
 #include "cli/common/text.h"
+#include "roster/leader_pod.h"
 #include "service/group.h"
 #include "service/lock.h"
 #include "service/features/once_every_rule.h"
@@ -108,8 +109,8 @@ static int print_object(const struct list_row *row, bool yaml)
         json_object_set_new(more, "heir_lease_s", json_real((double)row->heir_lease_ns / 1e9));
         json_object_set(more, "heirs", row->heirs);
     }
-    if (more)
-        json_object_set_new(more, "address", object_text_or_null(valid ? row->address : ""));
+    more = document_join(more, json_pack("{s:o, s:o}", "address", object_text_or_null(valid ? row->address : ""), "pod",
+                                         object_text_or_null(valid ? row->pod : "")));
     if (row->last_run.start_us)
         more = document_join(more, pack_last_run(row));
     if (row->revisions.nonce)
@@ -169,11 +170,11 @@ static int print_table(const struct list_row *rows, size_t count, bool wide, boo
     static const char *const titles[] = { "NAMESPACE", "GROUP",       "LEADER", "SINCE", "RENEWED", "LEASE",  "VALIDITY",
                                           "BY",        "TRANSITIONS", "TOKEN",  "LOCK",  "NAME",    "ADDRESS" };
     enum { ALWAYS = 7, WIDE = 5, OF_JOBS = 2 };
-    bool has_job = false;
+    bool has_job = false, has_pod = count == 1 && rows[0].pod[0];
     for (size_t i = 0; i < count; i++)
         has_job = has_job || rows[i].last_run.start_us;
     size_t columns = (size_t)namespaces + ALWAYS + (wide ? WIDE : 0);
-    struct table t = { .columns = columns + (has_job ? OF_JOBS : 0) };
+    struct table t = { .columns = columns + (has_job ? OF_JOBS : 0) + (size_t)has_pod };
 
     for (size_t i = 0; i < columns; i++)
         table_add(&t, titles[i + !namespaces]);
@@ -181,10 +182,14 @@ static int print_table(const struct list_row *rows, size_t count, bool wide, boo
         table_add(&t, "LAST-RUN");
         table_add(&t, "RESULT");
     }
+    if (has_pod)
+        table_add(&t, "POD"); /* comes last, since scripts count the columns */
     for (size_t i = 0; i < count; i++) {
         add_row(&t, &rows[i], wide, namespaces);
         if (has_job)
             add_last_run(&t, &rows[i]);
+        if (has_pod)
+            table_add(&t, rows[i].pod);
     }
     return table_print(&t, stdout);
 }
@@ -353,6 +358,9 @@ static void await_address(struct session *s, const leasehold_group *g, int64_t e
     while (!row->looked_up && session_next(s, until, &e) == 1)
         note_address(row, e);
     leasehold_group_leader_address(g, row->address, sizeof row->address);
+    const struct leader_pod *p = g->leader_pod;
+    if (p && p->exists && strcmp(p->holder, row->record.holder) == 0) /* the leader may have changed meanwhile */
+        leader_pod_name(p->holder, row->pod);
 }
 
 static void read_notes(const leasehold_group *g, struct list_row *row)
@@ -424,8 +432,7 @@ static int status_of_group(struct session *s, const struct arguments *a, const s
     if (code == EXIT_OK)
         read_notes(g, &row);
     if (code == EXIT_OK && row.record.state == LEASEHOLD_RECORD_ABSENT) {
-        cli_log("status", "there is no lock %s/%s in namespace %s; `%s status` lists the locks", row.lock, row.name, row.namespace_,
-                program_name);
+        session_report_no_lock(s, g);
         code = EXIT_NO_LOCK;
     } else if (code == EXIT_OK) {
         if (list_row_is_valid(&row))

@@ -10,6 +10,8 @@
 
 enum { FLAG_FOR, FLAG_TIMEOUT, FLAGS };
 #define POLL_NS (100 * NS_PER_MS)
+/* A candidate that is just starting creates its lock within this time, so a hint would mislead. */
+#define HINT_NS (5 * NS_PER_S)
 #define TIMEOUT_NS (30 * NS_PER_S)
 
 const struct flag wait_flags[FLAGS + 1] = {
@@ -67,11 +69,18 @@ static int follow(struct session *s, const leasehold_group *g, const struct cond
 {
     struct lock_view view = { .doubted = false };
     char warning[MESSAGE_MAX] = "";
+    int64_t hint_ns = now_ns() + HINT_NS;
     for (;;) {
         const leasehold_event *e = NULL;
         int64_t again_ns = now_ns() + POLL_NS; /* a renewal causes no event, so check again after a pause */
-        int result = session_next(s, view.doubted && again_ns < until ? again_ns : until, &e);
-        if (session_view(g, &view) && is_met(c, &view)) {
+        int result = session_next(s, time_min(view.doubted ? again_ns : INT64_MAX, time_min(hint_ns, until)), &e);
+        bool is_done = session_view(g, &view) && is_met(c, &view);
+        bool is_late = result == 0 && now_ns() >= until;
+        bool ends = is_done || is_late || s->signalled;
+        if (hint_ns != INT64_MAX && (ends || now_ns() >= hint_ns))
+            hint_ns = session_report_no_lock(s, g) ? INT64_MAX : now_ns() + HINT_NS;
+
+        if (is_done) {
             if (events_write_leader(out, leasehold_group_name(g), &view.record, view.leader) == 0)
                 return EXIT_OK;
             cli_log("wait", "cannot write to stdout: %m");
@@ -83,7 +92,7 @@ static int follow(struct session *s, const leasehold_group *g, const struct cond
             snprintf(warning, sizeof warning, "%s", leasehold_event_text(e));
         if (s->signalled)
             return 128 + s->signalled;
-        if (result == 0 && now_ns() >= until)
+        if (is_late)
             break;
     }
     complain_of_time(&view, warning);

@@ -9,6 +9,7 @@
 #include "cli/common/events.h"
 #include "cli/common/list.h"
 #include "cli/common/log.h"
+#include "cli/common/member_line.h"
 
 enum { FLAG_MEMBERS, FLAGS };
 
@@ -63,6 +64,8 @@ static int find(struct watch *w, bool first)
     /* Events wait during later searches, so then the time limit includes the credential plugin. */
     struct patience p = { .timeout_ns = FIND_TIMEOUT_NS, .until_ns = first ? INT64_MAX : now_ns() + FIND_TIMEOUT_NS };
     int code = list_locks(first ? "watch" : NULL, w->arguments, false, &p, &rows, &count);
+    if (first && code == EXIT_OK && count == 0)
+        cli_log("watch", "there are no locks here yet; -n NAMESPACE looks elsewhere");
     for (size_t i = 0; code == EXIT_OK && i < count; i++)
         follow_group(w, rows[i].group);
     list_free(rows, count);
@@ -79,6 +82,15 @@ static int await_reader(struct watch *w)
     return result;
 }
 
+static void hint_at_typos(const struct watch *w, const leasehold_event *e)
+{
+    int kind = leasehold_event_kind(e);
+    if (kind == LEASEHOLD_EVENT_LEADER_CHANGED)
+        session_report_no_lock(&w->session, leasehold_event_group(e));
+    else if (kind == LEASEHOLD_EVENT_MEMBERS_CHANGED && leasehold_members_count(leasehold_event_members(e)) == 0)
+        cli_log("watch", MEMBER_NONE_HINT, leasehold_roster_namespace(leasehold_event_roster(e)));
+}
+
 static int follow(struct watch *w, bool finds)
 {
     int64_t find_at = finds ? now_ns() + FIND_AGAIN_NS : INT64_MAX;
@@ -91,6 +103,8 @@ static int follow(struct watch *w, bool finds)
             return EXIT_FAILED;
         if (result == 0 && w->session.signalled)
             return EXIT_OK;
+        if (result == 1)
+            hint_at_typos(w, e);
         if (result == 0) {
             find(w, false);
             find_at = now_ns() + FIND_AGAIN_NS;

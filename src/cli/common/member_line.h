@@ -6,6 +6,8 @@
 
 #include <leasehold/leasehold.h>
 
+#define MEMBER_NONE_HINT "no Pod here is a member; --selector chooses by labels, -n by namespace (now %s)"
+
 /* True if the holder of a lock is the Pod of this name: the identity is the name, or the name with `_` and a suffix. */
 bool member_leads(const char *holder, const char *name);
 

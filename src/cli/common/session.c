@@ -11,6 +11,7 @@
 #include "base/system.h"
 #include "cli/common/session.h"
 #include "cli/common/log.h"
+#include "cli/common/text.h"
 #include "service_state/events.h"
 #include "library/connection.h"
 #include "status_server/status_server.h"
@@ -233,6 +234,17 @@ int session_complain_of_time(const struct session *s)
 {
     cli_log(s->command, "the server did not answer within --timeout%s%s", s->late[0] ? ": " : "", s->late);
     return EXIT_FAILED;
+}
+
+bool session_report_no_lock(const struct session *s, const leasehold_group *g)
+{
+    struct leasehold_record r = { .size = sizeof r };
+    if (leasehold_group_record(g, &r) != 1 || r.state != LEASEHOLD_RECORD_ABSENT)
+        return false;
+    const char *name = leasehold_group_lock_name(g), *other = strcmp(name, leasehold_group_name(g)) != 0 ? leasehold_group_name(g) : "";
+    cli_log(s->command, "there is no lock %s/%s%s%s in namespace %s; `%s status` lists the locks", leasehold_group_lock(g), name,
+            other[0] ? " for group " : "", other, leasehold_group_namespace(g), program_name);
+    return true;
 }
 
 bool session_another_leads(const leasehold_group *g)

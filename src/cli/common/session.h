@@ -77,6 +77,9 @@ bool session_is_refused(struct session *s, const leasehold_event *e);
 /* Prints that the time of --timeout is over, and why there was no answer. Returns EXIT_FAILED. */
 int session_complain_of_time(const struct session *s);
 
+/* If the group is known to have no lock, prints that and returns true. Its name or the namespace may be mistyped. */
+bool session_report_no_lock(const struct session *s, const leasehold_group *g);
+
 /* True if the leader is known, and is not this candidate. */
 bool session_another_leads(const leasehold_group *g);
 

@@ -4,7 +4,7 @@
 
 #include "cli/common/text.h"
 
-enum { TABLE_COLUMNS_MAX = 15 };
+enum { TABLE_COLUMNS_MAX = 16 };
 
 struct table_cell {
     char *text;
