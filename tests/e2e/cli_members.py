@@ -113,6 +113,71 @@ class Members(World):
 
     # ---- the leader's address ----
 
+    def test_the_selector_has_the_letter_of_kubectl(self):
+        self.pod("a")
+        self.pod("b", labels={"app": "other"})
+        for words in (("-l", "app=other"), ("-lapp=other",), ("-l=app=other",), ("-vl", "app=other")):
+            self.assertEqual(self.leasehold("members", *words, "-o", "name").stdout, "b\n", words)
+        self.sees(self.watch("-l", "app=other"), "b")
+        for command in ("run", "inject", "watch", "members", "doctor"):
+            self.assertIn("-l, --selector", self.leasehold(command, "--help").stdout)
+        self.assertIn("CMD with its options goes after --", self.leasehold("run", "g", "ls", "-l").stderr)
+
+    def test_a_mistyped_group_or_namespace_gets_a_hint(self):
+        self.pod("a")
+        self.put_lease("reports", {})
+        self.request("POST", "/api/v1/namespaces/default/configmaps", {"metadata": {"name": "leaders"}})
+        no_lock = "there is no lock lease/reprots in namespace default; `leasehold status` lists the locks"
+        no_member = "no Pod here is a member; --selector chooses by labels, -n by namespace (now prdo)"
+        for line, stdout, hint in (("wait reprots --for none", "", no_lock), ("members reprots -o name", "a\n", no_lock),
+                                   ("wait reports --for none -n prdo", "", "no lock lease/reports in namespace prdo"),
+                                   ("wait reprots --for none --lock configmap", "", "no lock configmap/leaders for group reprots in"),
+                                   ("members -n prdo -o json", "", no_member),
+                                   ("wait reports --for none", "", ""), ("members reports -o name", "a\n", "")):
+            result = self.leasehold(*line.split())
+            self.assertEqual((result.returncode, result.stdout, result.stderr.count("\n")), (0, stdout, int(bool(hint))), line)
+            self.assertIn(hint, result.stderr)
+
+        cases = (("watch reports reprots", no_lock), ("watch -n prdo", "there are no locks here"), ("watch --members -n prdo", no_member),
+                 ("wait reprots --for leader --timeout 10m", no_lock))
+        processes = [self.spawn(LEASEHOLD, *line.split(), stdout=subprocess.DEVNULL, stderr=open(self.folder / f"{i}.log", "w"))
+                     for i, (line, _) in enumerate(cases)]
+        for i, (line, hint) in enumerate(cases):
+            log = self.folder / f"{i}.log"
+            wait_for(lambda: hint in log.read_text(), f"the hint of {line}")
+            self.assertIsNone(processes[i].poll())
+            self.end(processes[i])
+            self.assertEqual(log.read_text().count("\n"), 1, line)
+
+    @pytest.mark.timed
+    def test_status_names_only_a_pod_that_exists(self):
+        self.pod("reports-0")
+        leaders = {"camel": ("reports-0", "reports-0"), "client-go": ("reports-0_6f1d3c0e-52b7-4c0a-9d57-0c7a1f6e2b84", "reports-0"),
+                   "default": ("reports-0_1a2b3c4d", "reports-0"), "host": ("laptop_1a2b3c4d", None), "longer": ("reports-0-b", None),
+                   "odd": ("../Reports 0", None)}
+        for group, (holder, _) in leaders.items():
+            self.put_lease(group, {"holderIdentity": holder, "leaseDurationSeconds": 600, "renewTime": now_utc()})
+        self.put_lease("old", {"holderIdentity": "reports-0", "leaseDurationSeconds": 1, "renewTime": "2020-01-01T00:00:00.000000Z"})
+        expected = {"old": None, **{group: pod for group, (_, pod) in leaders.items()}}
+
+        def pods(*words):
+            return {row["group"]: row["pod"] for row in map(json.loads, self.leasehold("status", *words, "-o", "json").stdout.splitlines())}
+
+        def table(*words):
+            return [line.split() for line in self.leasehold("status", *words).stdout.splitlines()]
+
+        for group, pod in expected.items():
+            self.assertEqual(pods(group), {group: pod})
+        self.assertEqual(self.leasehold("status", "default", "-o", "name").stdout, "reports-0_1a2b3c4d\n")
+        for output in ("text", "wide"):
+            titles, cells = table("default", "-o", output)
+            self.assertEqual((titles, cells[-1]), ([*table("host", "-o", output)[0], "POD"], "reports-0"))
+
+        for fault in ({"action": "refuse", "code": 403}, {"action": "hang"}):
+            self.fault(**fault, verb="get", resource="pods")
+            self.assertEqual(pods("default"), {"default": None})
+            self.mend()
+
     @pytest.mark.timed
     def test_status_and_watch_tell_where_the_leader_is(self):
         path = self.folder / "watch.events"

@@ -111,6 +111,8 @@ bool flags_error(char message[FLAGS_MESSAGE_MAX], const char *format, ...) __att
 
 /* Returns true if the command accepts this setting as a flag. */
 bool flags_has_setting(const struct command *command, const struct setting *setting);
+/* Returns the letter of a setting's short option, as in kubectl, or 0. */
+int flags_letter_of(const struct setting *setting);
 /* Returns true if a file of settings can set this option of `run`. */
 bool flags_is_key_of_files(const char *name);
 /* Returns why `inject` cannot pass this option of `run` on to a Pod, or NULL. */

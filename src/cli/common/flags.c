@@ -77,7 +77,7 @@ static void make_options(struct reader *r)
     for (size_t i = 0; i < SETTINGS; i++)
         if (flags_has_setting(r->command, &settings_table[i]))
             add_option(r, &count, settings_table[i].name, settings_table[i].type == SETTING_YES_NO ? optional_argument : required_argument,
-                       FIRST_SETTING + (int)i, i == SETTING_NAMESPACE ? 'n' : 0);
+                       FIRST_SETTING + (int)i, flags_letter_of(&settings_table[i]));
     for (size_t i = 0; i < r->flags_count; i++) {
         int has_value = r->flags[i].placeholder ? required_argument : optional_argument;
         const char *older = older_name(r->flags[i].name);
@@ -174,8 +174,8 @@ static void refuse_option(const struct reader *r, int option, const char *elemen
     } else {
         letter[1] = (char)optopt;
         const char *placeholder = placeholder_of(r, optopt);
-        cli_log(name, "%s needs a value%s%s; see `%s %s --help=all`", is_long ? element : letter, placeholder ? ", " : "",
-                placeholder ? placeholder : "", program_name, name);
+        cli_log(name, "%s needs a value%s%s; see `%s %s --help=all`%s", is_long ? element : letter, placeholder ? ", " : "",
+                placeholder ? placeholder : "", program_name, name, is_long ? "" : hint_of_cmd(r));
     }
 }
 
@@ -206,7 +206,10 @@ static int long_form(const struct reader *r, int option)
     for (size_t i = 0; i < r->flags_count; i++)
         if (r->flags[i].letter && option == r->flags[i].letter)
             return FIRST_FLAG + (int)i;
-    return option == 'n' ? FIRST_SETTING + SETTING_NAMESPACE : option;
+    for (int i = 0; i < SETTINGS; i++)
+        if (option == flags_letter_of(&settings_table[i]))
+            return FIRST_SETTING + i;
+    return option;
 }
 
 /* Records if this value of an option replaces another one. */

@@ -93,15 +93,22 @@ static void print_entry(const char *option, const char *description)
     putchar('\n');
 }
 
+int flags_letter_of(const struct setting *setting)
+{
+    static const char letters[SETTINGS] = { [SETTING_NAMESPACE] = 'n', [SETTING_SELECTOR] = 'l' };
+    return letters[setting - settings_table];
+}
+
 static void print_setting(const struct setting *s)
 {
-    char option[64], description[512], other[64] = "";
+    char option[64], description[512], other[64] = "", letter[8] = "    ";
     const char *standard = s->default_note ? s->default_note : s->default_text;
     const char *camels = setting_default((enum setting_id)(s - settings_table), "configmap");
     if (strcmp(camels, s->default_text) != 0 && !strstr(standard, "configmap"))
         snprintf(other, sizeof other, "; with --lock configmap: %s", camels);
-    snprintf(option, sizeof option, is_switch(s) ? "%s--%s[=%s]" : "%s--%s %s", s == &settings_table[SETTING_NAMESPACE] ? "-n, " : "    ",
-             s->name, s->placeholder);
+    if (flags_letter_of(s))
+        snprintf(letter, sizeof letter, "-%c, ", flags_letter_of(s));
+    snprintf(option, sizeof option, is_switch(s) ? "%s--%s[=%s]" : "%s--%s %s", letter, s->name, s->placeholder);
     snprintf(description, sizeof description, "%s [%s%s]", s->help, standard, other);
     print_entry(option, description);
 }
@@ -252,7 +259,7 @@ void flags_visit(const struct command *command, flags_visitor *visit, void *cont
         const struct setting *s = &settings_table[i];
         if (!flags_has_setting(command, s) || !is_offered(command, s->name))
             continue;
-        struct flag flag = { s->name, i == SETTING_NAMESPACE ? 'n' : 0, is_switch(s) ? NULL : s->placeholder, s->help };
+        struct flag flag = { s->name, flags_letter_of(s), is_switch(s) ? NULL : s->placeholder, s->help };
         visit(context, &flag, s->choices);
     }
     visit(context, command->traits & COMMAND_IS_FOR_POD ? &pod_output_flag : &output_flag,
