@@ -6,6 +6,7 @@ import datetime
 import logging
 import time
 import unittest
+from collections.abc import Awaitable
 
 import leasehold
 from leasehold.testing import Cluster
@@ -75,6 +76,53 @@ class Double(unittest.TestCase):
         with leasehold.Service() as service:
             service.lead(["minutes", "longer"], work)
         self.assertEqual(self.times[:4], [60, 90, 120, 180])
+
+    def test_a_sleep_does_not_jump_over_events(self) -> None:
+        async def work(term: leasehold.Term) -> None:
+            started.set()
+            self.times.append(round(self.cluster.time()))
+            try:
+                await asyncio.sleep(3600)
+            finally:
+                self.times.append(round(self.cluster.time()))
+
+        async def assert_one_change(wait: Awaitable[object]) -> None:
+            self.times, begin = [], self.cluster.time()
+            await wait
+            self.assertEqual([at - begin < 40 for at in self.times], [True])
+
+        async def program() -> None:
+            nonlocal started
+            started = asyncio.Event()
+            async with leasehold.AsyncService() as service:
+                leading = asyncio.create_task(service.lead("reports", work))
+                await started.wait()
+                self.cluster.cut()
+                await assert_one_change(asyncio.sleep(100))
+                self.cluster.cut(False)
+                await assert_one_change(asyncio.sleep(100))
+                self.cluster.let_lead("reports")
+                await asyncio.sleep(1)
+                started.clear()
+                self.cluster.let_go("reports", released=False)
+                await assert_one_change(asyncio.wait_for(started.wait(), 100))
+                service.stop()
+                await leading
+
+        started: asyncio.Event
+        asyncio.run(program())
+
+    def test_a_wait_of_a_thread_ends_with_its_term(self) -> None:
+        def work(term: leasehold.ThreadTerm) -> None:
+            self.cluster.cut()
+            term.wait(3600)
+            self.note(term.token)
+            self.cluster.cut(False)
+            self.cluster.stop()
+
+        with leasehold.Service(lease_duration=15, renew_deadline=10) as service:
+            service.lead("reports", work)
+        self.assertEqual(self.times, [10])
 
     def test_faults(self) -> None:
         for program in (self.threads, self.tasks):

@@ -12,8 +12,8 @@
         program.main()
 
 Services that are opened meanwhile use this cluster and its clock. The clock stands still while your program works. It jumps when the work waits in
-term.wait(), or when the event loop of an AsyncService has nothing to do before its next timer. Leases are renewed on the way, so an hour takes about
-0.3 s.
+term.wait(), or when the event loop of an AsyncService has nothing to do before its next timer. A jump ends at the next event of an election, so work
+starts and stops on time, within 0.1 s or 1 % of the jump. Leases are renewed on the way, so an hour takes about 0.3 s.
 """
 from __future__ import annotations
 
@@ -40,6 +40,7 @@ from ._threads import Service
 __all__ = ["Cluster"]
 
 PAUSE_S = 0.001  # in which other threads can go on before the clock jumps
+STEP_NS = 100_000_000  # a jump looks for events this often at first
 WORK_S = 1.0  # for which the clock stands still while other work goes on; if that takes longer, it waits for something else than the clock
 PATIENCE_S = 10.0  # of wait_until()
 
@@ -65,7 +66,7 @@ class Cluster(_host.Host):
         self._library = _load()
         self._services: list[BaseService] = []
         self._work_is_waited_for = True
-        self._waiting: dict[object, float] = {}  # until when, on the clock of the cluster
+        self._waiting: dict[object, tuple[int, threading.Event]] = {}  # until which time of the cluster, or which event
         self._lock = threading.Lock()  # of _waiting
         self._loops = contextlib.ExitStack()  # gives event loops their own clocks back
         self._before = _host.current
@@ -142,33 +143,47 @@ class Cluster(_host.Host):
     def _wait(self, event: threading.Event, seconds: Optional[float]) -> bool:
         if seconds is None:
             return event.wait()
-        end = self.time() + seconds
+        begin_ns = self._now_ns()
+        end_ns = begin_ns + round(seconds * 1e9)
         me = object()
         with self._lock:
-            self._waiting[me] = end
+            self._waiting[me] = end_ns, event
         try:
-            while not event.wait(PAUSE_S):
-                self._settle()  # a request to stop that came before must not wait until the clock has moved
+            is_next = False
+            while not event.wait(0 if is_next else PAUSE_S):
+                self._settle(event)  # a request to stop that came before must not wait until the clock has moved
                 if event.is_set():
                     break
                 with self._lock:
-                    left = end - self.time()
-                    if left <= 0:
+                    if self._now_ns() >= end_ns:
                         return False
-                    if end == min(self._waiting.values()):
-                        self.advance(left)
+                    is_next = all(end_ns <= other_ns for other_ns, _ in self._waiting.values())
+                    if is_next:
+                        self._step(begin_ns, end_ns)
             return True
         finally:
             with self._lock:
                 del self._waiting[me]
 
-    def _settle(self) -> None:
-        """Returns when the services have handled all that has happened until now, and all other work waits, too."""
+    def _step(self, begin_ns: int, end_ns: int) -> None:
+        """Makes one step of a jump. The steps grow, so that a jump of days needs few of them."""
+        now_ns = self._now_ns()
+        step_ns = max(STEP_NS, (now_ns - begin_ns) // 100)
+        _errors.check(self._library.testing_advance(self._own, max(0, min(step_ns, end_ns - now_ns))))
+
+    def _has_busy_work(self) -> bool:
+        """Work that was asked to stop is busy, although its thread may not have woken up yet."""
+        with self._lock:
+            waiting = sum(not event.is_set() for _, event in self._waiting.values())
+        return sum(len(s._led) for s in self._services if isinstance(s, Service)) > waiting
+
+    def _settle(self, event: threading.Event) -> None:
+        """Returns when the services have handled all that has happened until now, and all other work waits, too, or `event` is set."""
         self.advance(0)
         while any(service._is_busy() for service in self._services):
             time.sleep(PAUSE_S / 10)
         end = time.monotonic() + WORK_S
-        while self._work_is_waited_for and sum(len(s._led) for s in self._services if isinstance(s, Service)) > len(self._waiting):
+        while self._work_is_waited_for and self._has_busy_work() and not event.is_set():
             time.sleep(PAUSE_S / 10)
             self._work_is_waited_for = time.monotonic() < end
 
@@ -231,10 +246,15 @@ class Cluster(_host.Host):
         def jump(timeout: Optional[float] = None) -> Any:
             if timeout is None or timeout <= 0:
                 return select(timeout)
+            begin_ns = self._now_ns()
+            end_ns = begin_ns + round(timeout * 1e9)
             self.advance(0)  # events that this brings are ready now
             ready = select(PAUSE_S)
-            if not ready and not any(s._has_threads() for s in self._services if isinstance(s, AsyncService)):
-                self.advance(timeout)
+            if any(s._has_threads() for s in self._services if isinstance(s, AsyncService)):
+                return ready
+            while not ready and self._now_ns() < end_ns:
+                self._step(begin_ns, end_ns)
+                ready = select(0)
             return ready
 
         def restore() -> None:
