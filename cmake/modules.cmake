@@ -25,6 +25,13 @@ if(LEASEHOLD_COVERAGE)
   target_link_options(leasehold_flags INTERFACE --coverage)
 endif()
 
+# The commit that `leasehold version` prints. It is in no module, so that a new commit relinks only the programs that print it.
+set(commit_source ${CMAKE_CURRENT_BINARY_DIR}/commit.c)
+add_custom_target(leasehold_find_commit BYPRODUCTS ${commit_source} COMMENT "Looking up the commit" VERBATIM
+  COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DOUTPUT=${commit_source} -P ${PROJECT_SOURCE_DIR}/cmake/commit.cmake)
+add_library(leasehold_commit STATIC EXCLUDE_FROM_ALL ${commit_source})
+add_dependencies(leasehold_commit leasehold_find_commit)
+
 function(leasehold_module name)
   cmake_parse_arguments(MODULE "" "" "DEPENDS" ${ARGN})
   add_library(module_${name} STATIC ${MODULE_UNPARSED_ARGUMENTS})

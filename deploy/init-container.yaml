@@ -40,7 +40,7 @@ spec:
         emptyDir: {}
       initContainers:
       - name: leasehold
-        image: leasehold:0.1.0   # docker build --target static
+        image: leasehold:0.1.1   # docker build --target static
         args: ["install", "/shared/leasehold"]
         volumeMounts:
         - name: leasehold

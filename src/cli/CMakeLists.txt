@@ -13,7 +13,7 @@ leasehold_module(cli
   DEPENDS module_inject module_library module_service module_supervisor module_devserver module_status_server module_http module_io module_kube module_wire module_election)
 
 add_executable(leasehold-cli main.c)
-target_link_libraries(leasehold-cli PRIVATE module_cli leasehold_flags)
+target_link_libraries(leasehold-cli PRIVATE module_cli leasehold_commit leasehold_flags)
 set_target_properties(leasehold-cli PROPERTIES OUTPUT_NAME leasehold RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 if(LEASEHOLD_STATIC)
   include(CheckIncludeFile)

@@ -22,6 +22,8 @@
 #include "cli/run/run.h"
 #include "cli/run/vital_attempt.h"
 
+extern const char cli_commit[]; /* from cmake/commit.cmake; "": not known */
+
 static int help(struct arguments *a);
 static int version(struct arguments *a);
 static int dev(struct arguments *a);
@@ -133,6 +135,8 @@ static int version(struct arguments *a)
         return EXIT_USAGE;
     }
     printf("leasehold %s\n", LEASEHOLD_VERSION_STRING);
+    if (cli_commit[0] && fflush(stdout) == 0) /* not on stdout, which scripts compare as a whole */
+        fprintf(stderr, "commit %s\n", cli_commit);
     return EXIT_OK;
 }
 

@@ -44,7 +44,7 @@ enum {
 struct http_transport;
 
 struct http_options {
-    const char *user_agent;     /* as in "leasehold/0.1.0 (identity)"; copied; unprintable bytes become '?'; NULL: "leasehold/VERSION" */
+    const char *user_agent;     /* as in "leasehold/0.1.1 (identity)"; copied; unprintable bytes become '?'; NULL: "leasehold/VERSION" */
     unsigned lock_connections;  /* 1 to HTTP_LOCK_CONNECTIONS_MAX; 0: HTTP_LOCK_CONNECTIONS_MAX */
     int64_t patience_ns;        /* for tests; 0: HTTP_PATIENCE_NS */
     bool report_certificate;    /* the first answer on each connection reports when the server's certificate expires */

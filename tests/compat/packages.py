@@ -19,6 +19,7 @@ from collections.abc import Callable, Sequence
 from cargo import find_cargo
 from shapes import lost
 from support.process import wait_for
+from support.version import VERSION
 from world import ROOT, Version, versions, world
 
 SETTINGS = {"LEASEHOLD_LEASE_DURATION": "200s", "LEASEHOLD_RENEW_DEADLINE": "100s", "LEASEHOLD_RETRY_PERIOD": "1s"}
@@ -75,7 +76,7 @@ class Packages:
         self.old, self.new, self.folder = old, new, old.build.parents[1] / "packages"
         self.folder.mkdir(exist_ok=True)
         (self.folder / "leasehold.pc").write_text(
-            f"Name: leasehold\nDescription: today's\nVersion: 0.1.0\nCflags: -I{ROOT}/include\nLibs: -L{new.libraries} -lleasehold\n")
+            f"Name: leasehold\nDescription: today's\nVersion: {VERSION}\nCflags: -I{ROOT}/include\nLibs: -L{new.libraries} -lleasehold\n")
         self.environment = {"PKG_CONFIG_PATH": str(self.folder), "LD_LIBRARY_PATH": str(new.libraries), "PYTHONDONTWRITEBYTECODE": "1"}
 
     def leads(self, *words: object) -> None:

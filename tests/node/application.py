@@ -6,6 +6,7 @@ import os
 import pathlib
 import subprocess
 
+from images import STATIC
 from interop.realserver import REPOSITORY
 from place import PATIENCE_S, Object, Place, StampFolder, Work, ensure, now
 from support.overlap import Stamps, overlapping
@@ -15,7 +16,7 @@ NAME = "app"  # of the chart, its release, the workload, the container, the Serv
 
 
 def inject_arguments(*options: str, program: str = "web-app") -> list[str]:
-    return ["--image=leasehold:0.1.0", *options, "--", program]
+    return [f"--image={STATIC}", *options, "--", program]
 
 
 def is_ready(pod: Object) -> bool:

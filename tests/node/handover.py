@@ -17,6 +17,7 @@ import subprocess
 import sys
 import time
 
+from images import STATIC
 from interop.realserver import REPOSITORY
 from node import Node
 from place import PATIENCE_S, Object, Place, StampFolder, container_of, ensure, now, pod_of, start
@@ -32,7 +33,7 @@ def by_hand(place: Place) -> None:
 
 
 def injected(place: Place) -> None:
-    words = [place.node.leasehold, "inject", REPOSITORY / "deploy/app.yaml", "--image=leasehold:0.1.0", f"--replicas={REPLICAS}"]
+    words = [place.node.leasehold, "inject", REPOSITORY / "deploy/app.yaml", f"--image={STATIC}", f"--replicas={REPLICAS}"]
     manifest = place.node.folder / "injected.yaml"
     manifest.write_bytes(subprocess.run(words, capture_output=True, check=True).stdout)
     start(place, str(manifest))

@@ -10,6 +10,7 @@ import subprocess
 import tarfile
 
 from interop.realserver import REPOSITORY
+from support.version import VERSION
 
 SOURCES = REPOSITORY / "examples" / "service-c"
 PATH = "/usr/local/bin:/bin"
@@ -46,7 +47,7 @@ ln -sfn /site/$VERSION /var/www/html
 exec nginx -g "daemon off; $SETTING"
 """
 WEBSITE_VERSIONS = {"1": [], "2": [], "3": [], "exits": ["SETTING=unknown on;"]}
-STATIC = "leasehold:0.1.0"  # as the target `static` of the Dockerfile
+STATIC = f"leasehold:{VERSION}"  # as the target `static` of the Dockerfile
 IMAGES: dict[str, dict[str, object]] = {
     "pause:1": {"Entrypoint": WAIT_FOR_EVER},
     STATIC: {"Entrypoint": ["/leasehold"], "User": "65532:65532"},

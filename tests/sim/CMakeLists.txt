@@ -130,6 +130,7 @@ endfunction()
 # cli_mutation(NAME PART TEST): caught by the test of that name in tests/e2e/cli_PART.py.
 function(cli_mutation name part test)
   mutant(${name} src/cli/main.c module_cli)
+  target_link_libraries(mutant_${name} PRIVATE leasehold_commit)
   set(folder ${CMAKE_CURRENT_BINARY_DIR}/mutants/${name}/run)
   set_target_properties(mutant_${name} PROPERTIES OUTPUT_NAME leasehold RUNTIME_OUTPUT_DIRECTORY ${folder})
   add_custom_command(TARGET mutant_${name} POST_BUILD COMMAND ${CMAKE_COMMAND} -E create_symlink $<TARGET_FILE:stamper> ${folder}/stamper)

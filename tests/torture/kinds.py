@@ -14,6 +14,8 @@ import sys
 from collections.abc import Callable
 from typing import Optional
 
+from support.version import VERSION
+
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 WORKERS = REPOSITORY / "tests" / "torture"
 
@@ -78,7 +80,7 @@ def build_go(tools: Tools) -> Optional[str]:
         return "there is no Go"
     folder.mkdir(exist_ok=True)
     (folder / "leasehold.pc").write_text(
-        f"Name: leasehold\nDescription: of this build\nVersion: 0.1.0\nCflags: -I{tools.source}/include\nLibs: -L{tools.library} -lleasehold\n")
+        f"Name: leasehold\nDescription: of this build\nVersion: {VERSION}\nCflags: -I{tools.source}/include\nLibs: -L{tools.library} -lleasehold\n")
     (folder / "main.go").write_text((WORKERS / "batches.go").read_text())
     (folder / "go.mod").write_text("module batches\n\ngo 1.21\n\nrequire leasehold.dev/leasehold v0.0.0\n\n"
                                    f"replace leasehold.dev/leasehold => {tools.source}/bindings/go\n")

@@ -37,7 +37,7 @@ fn main() {
         if env::var_os("LEASEHOLD_NO_BUNDLED").is_some_and(|value| !value.is_empty()) {
             fail(match must_compile {
                 true => "the features bundled, vendored and testing compile the library: leave them out, or unset LEASEHOLD_NO_BUNDLED",
-                false => "pkg-config finds no leasehold 0.1: install it, set PKG_CONFIG_PATH, or unset LEASEHOLD_NO_BUNDLED",
+                false => "pkg-config finds no leasehold 0.1 that is as new as this crate: install it, set PKG_CONFIG_PATH, or unset LEASEHOLD_NO_BUNDLED",
             });
         }
         compile();
@@ -55,7 +55,7 @@ fn fail(sentence: &str) -> ! {
 
 /// Before 1.0, each minor version may change what the functions take.
 fn find_installed() -> bool {
-    pkg_config::Config::new().range_version("0.1.0".."0.2.0").probe("leasehold").is_ok()
+    pkg_config::Config::new().range_version(env!("CARGO_PKG_VERSION").."0.2.0").probe("leasehold").is_ok()
 }
 
 fn compile() {
