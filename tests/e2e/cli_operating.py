@@ -202,7 +202,7 @@ class Operating(Shop):
                 return str(answer.read().decode())
 
         self.shows("metrics", metrics)
-        self.shows("status", lambda: self.output_of("status"))
+        self.shows("status", lambda: self.output_of("status", "reports"))
         self.shows("doctor", lambda: self.output_of("doctor", "--pid", leader.process.pid))
         assert_shown(self.page, "transfer", self.output_of("transfer", "reports", "--to", SECOND))
 
