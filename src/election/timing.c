@@ -10,7 +10,8 @@ enum {
     LEFT_QUARTERS = 4,
     PAUSE_LEAST_NS = 50 * NS_PER_MS,
     HERD_LAST_SLOT = 7,
-    HERD_SLOT_NS = 10 * NS_PER_MS
+    HERD_SLOT_LEAST_NS = 10 * NS_PER_MS,
+    HERD_SLOT_SHARE = 16 /* a slot takes at most this part of the retry period */
 };
 static const int64_t pause_unreachable_max_ns = NS_PER_S;
 /* The longest pause of a holder whose work is frozen or has stopped. The lock has only one holder, so this costs the server little.
@@ -139,14 +140,16 @@ void timing_step_aside(struct election *e, leasehold_time now)
     e->requests.read_after_ns = now.boot_ns + (span > 0 ? (int64_t)(next_random(e) % ((uint64_t)span + 1)) : 0);
 }
 
-/* Each slot is drawn half as often as the next one. So the first slot in use has few candidates, whether ten wait or hundreds. */
+/* Each slot is drawn half as often as the next one. So the first slot in use has few candidates, whether ten wait or hundreds.
+ * The news of the winner must reach the others before their slots. A race of many slows the server down, so slots follow its round trip. */
 static int64_t herd_delay(struct election *e)
 {
     if (!e->requests.lost_race)
         return 0;
 
     int64_t slot = HERD_LAST_SLOT - __builtin_ctzll(next_random(e) >> 32 | UINT64_C(1) << HERD_LAST_SLOT);
-    return time_min(slot * HERD_SLOT_NS + (int64_t)(next_random(e) % HERD_SLOT_NS), e->settings.retry_period_ns);
+    int64_t slot_ns = time_max(time_min(e->requests.round_trip_ns, e->settings.retry_period_ns / HERD_SLOT_SHARE), HERD_SLOT_LEAST_NS);
+    return time_min(slot * slot_ns + (int64_t)(next_random(e) % (uint64_t)slot_ns), e->settings.retry_period_ns);
 }
 
 /* A candidate with a lower priority than the last leader lets others go first, the longer the lower its priority is, unless it is named as

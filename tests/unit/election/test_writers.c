@@ -333,16 +333,16 @@ static int64_t hand_over(struct crowd *c, bool leaves)
 }
 
 /* Returns the average number of conflicts in a handover, rounded up. The first ones do not count: standbys learn from them. */
-static unsigned conflicts_in_a_handover(int writers)
+static unsigned conflicts_in_a_handover(int writers, int64_t slowest, int64_t handover_max)
 {
-    struct crowd *c = gather(writers, 3 * MS, true, true);
+    struct crowd *c = gather(writers, slowest, true, true);
     run_until(c, 5 * SECOND);
     for (int i = 0; i < HANDOVERS / 2; i++)
         hand_over(c, true);
     unsigned before = conflicts_of(c);
 
     for (int i = 0; i < HANDOVERS; i++)
-        assert_true(hand_over(c, true) <= 100 * MS);
+        assert_true(hand_over(c, true) <= handover_max);
 
     unsigned each = (conflicts_of(c) - before + HANDOVERS - 1) / HANDOVERS;
     print_message("%d wait for one lock: %u writes in vain at a handover\n", writers, each);
@@ -353,8 +353,14 @@ static unsigned conflicts_in_a_handover(int writers)
 static void a_lock_that_many_wait_for_is_raced_for_by_few(void **state)
 {
     (void)state;
-    assert_true(conflicts_in_a_handover(FEW) <= 2);
-    assert_true(conflicts_in_a_handover(WRITERS) <= 4);
+    assert_true(conflicts_in_a_handover(FEW, 3 * MS, 100 * MS) <= 2);
+    assert_true(conflicts_in_a_handover(WRITERS, 3 * MS, 200 * MS) <= 4);
+}
+
+static void few_race_even_if_the_news_of_the_winner_is_slow(void **state)
+{
+    (void)state;
+    assert_true(conflicts_in_a_handover(WRITERS, 50 * MS, 500 * MS) <= 10);
 }
 
 /* A release, its event and an acquiring write take four ways of at most 3 ms. Only the first handover follows a race that all standbys
@@ -382,6 +388,7 @@ int main(void)
         cmocka_unit_test(nobody_loses_its_lock_to_neighbours),
         cmocka_unit_test(a_busy_neighbour_costs_no_term),
         cmocka_unit_test(a_lock_that_many_wait_for_is_raced_for_by_few),
+        cmocka_unit_test(few_race_even_if_the_news_of_the_winner_is_slow),
         cmocka_unit_test(a_small_group_is_fast_again_after_a_lost_race),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
