@@ -6,7 +6,6 @@
 
 #include "cli/common/session.h"
 #include "cli/common/waiting.h"
-#include "membership/member.h"
 #include "service/features/rollout_rule.h"
 #include "wire/once_every.h"
 
@@ -21,7 +20,7 @@ struct list_row {
     int64_t heir_lease_ns;
     json_t *heirs;                  /* their identities; NULL: not known */
     bool looked_up;                 /* the address of the leader's Pod was requested */
-    char pod[MEMBER_NAME_MAX + 1];  /* name of the leader's Pod; "": not known */
+    char pod[256];                  /* name of the leader's Pod; "": not known */
     char address[64];               /* address of the leader's Pod; "": not known */
     struct once_every_run last_run; /* of --once-every */
     bool last_run_is_forced;
