@@ -120,9 +120,10 @@ class Reference:
 
         # inject passes the options of run on to the Pods, so it does not count as a command that uses them.
         of_run = {entry.option for entry in self.entries if entry.command == "run"}
-        common = {*of_run, *self.settings, "output", "config", "verbose", "help"}
+        common = {*self.settings, "output", "config", "verbose", "help"}
         options = [e for e in self.entries if e.option not in ("", "help") and not (e.command == "inject" and e.option in of_run)]
-        self.shared = [e for e in options if e.command in ALL and (e.command in CANDIDATES or e.option in common)]
+        borrowed = [e for e in options if e.command == "doctor" and e.option in of_run]
+        self.shared = [e for e in options if e.command in ALL and (e.command in CANDIDATES or e.option in common or e in borrowed)]
         self.own = [e for e in options if e not in self.shared and e.option not in common]
         self.unlisted = {f"--{e.option}" for e in self.shared} | {e.command for e in self.own}
 
