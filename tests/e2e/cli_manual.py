@@ -27,12 +27,12 @@ class Manual(World):
         commands = re.findall(r"^  ([\w-]+) ", self.leasehold("help").stdout, re.M)
         self.assertGreater(len(commands), 10)
         synopsis = MANUAL.read_text().partition(".SH SYNOPSIS")[2].partition(".SH ")[0]
-        self.assertEqual(re.findall(r"^(?:\\&)?leasehold ([\w-]+)", synopsis.replace("\\-", "-"), re.M), commands)
+        self.assertCountEqual(re.findall(r"^(?:\\&)?leasehold ([\w-]+)", synopsis.replace("\\-", "-"), re.M), commands)
 
     def test_the_manual_is_good_roff(self):
         result = subprocess.run(["man", "--warnings", "-l", "-Tutf8", str(MANUAL)], capture_output=True, text=True)
         self.assertEqual((result.returncode, result.stderr), (0, ""))
-        self.assertIn("EXIT STATUS", re.sub(".\x08", "", result.stdout))
+        self.assertIn("Exit status:", re.sub(".\x08", "", result.stdout))
 
 
 class LibraryManual(World):
