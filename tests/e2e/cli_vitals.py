@@ -200,4 +200,6 @@ class Vitals(Workers):
         (self.folder / "app.properties").write_text("liveness-probe=/healthz\ncamel.cluster.kubernetes.lease-duration-millis=15000\n")
         result = self.leasehold("run", "g", "--config=app.properties", "--sta=status", "--", "true", cwd=self.folder)
         self.assertEqual(result.returncode, 0, result.stderr)
-        self.assertEqual(self.leasehold("run", "--he").returncode, 0)
+        for words in ("run --he", "inject --hel", "run g --war -h", "status --in -h", "doctor g --stop 1s --for=1m -h"):
+            self.assertEqual(self.leasehold(*words.split()).returncode, 0, words)
+        self.assertEqual(self.leasehold("run", "g", "--stop", "1s", "-h").returncode, 2)

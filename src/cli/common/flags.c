@@ -57,19 +57,6 @@ static void add_option(struct reader *r, size_t *count, const char *name, int ha
     }
 }
 
-/* getopt accepts the beginning of a name if it is unique. These keep their meaning, although a newer option begins in the same way. */
-static void add_abbreviations(struct reader *r, size_t *count)
-{
-    static const struct {
-        const char *abbreviation, *name;
-    } kept[] = { { "sta", "status-file" }, { "he", "help" } };
-
-    for (size_t i = 0; i < *count; i++)
-        for (size_t k = 0; k < sizeof kept / sizeof *kept; k++)
-            if (strcmp(r->options[i].name, kept[k].name) == 0)
-                add_option(r, count, kept[k].abbreviation, r->options[i].has_arg, r->options[i].val, 0);
-}
-
 static void make_options(struct reader *r)
 {
     size_t count = 0;
@@ -89,8 +76,6 @@ static void make_options(struct reader *r)
     add_option(r, &count, "verbose", no_argument, 'v', 'v');
     add_option(r, &count, "config", required_argument, OPTION_CONFIG, 0);
     add_option(r, &count, "help", optional_argument, 'h', 'h');
-    if (r->command->traits & (COMMAND_RUNS_CMD | COMMAND_JUDGES_OPTIONS))
-        add_abbreviations(r, &count);
 }
 
 static bool set_output(struct reader *r, const char *value)
@@ -261,13 +246,42 @@ static bool read_option(struct reader *r, int option, const char *element)
     }
 }
 
+/* Returns true for an option that this command has got after an option that begins in the same way. */
+static bool is_newer(const struct reader *r, const char *name)
+{
+    static const char *const newer[] = { "startup-probe", "healthy-after", "in-application", "warm-announces", "helper-resources" };
+    for (size_t i = 0; i < sizeof newer / sizeof *newer; i++)
+        if (strcmp(newer[i], name) == 0)
+            return true;
+    for (const struct flag *of_run = r->file_flags; (r->command->traits & COMMAND_JUDGES_OPTIONS) && of_run->name; of_run++)
+        if (strcmp(of_run->name, name) == 0)
+            return true;
+    return false;
+}
+
+/* getopt accepts the beginning of a name if it is unique. If a newer option has made it ambiguous, it keeps its meaning. */
+static int next_option(const struct reader *r, int argc, char **argv)
+{
+    int option = getopt_long(argc, argv, r->letters, r->options, NULL);
+    if (option != '?' || optopt)
+        return option;
+
+    struct option older[OPTIONS_MAX] = { 0 };
+    size_t count = 0;
+    for (const struct option *o = r->options; o->name; o++)
+        if (!is_newer(r, o->name))
+            older[count++] = *o;
+    optind--;
+    return getopt_long(argc, argv, r->letters, older, NULL);
+}
+
 /* Returns 1 if the command should continue, 0 after --help, or -1 after printing an error. */
 static int read_flags(struct reader *r, int argc, char **argv)
 {
     optind = 0; /* 0 resets getopt in glibc completely, so that operands may again stand between options */
     opterr = 0;
     for (;;) {
-        int option = getopt_long(argc, argv, r->letters, r->options, NULL);
+        int option = next_option(r, argc, argv);
         if (option == -1)
             break;
         const char *element = optind > 1 && optind <= argc ? argv[optind - 1] : "";
