@@ -19,7 +19,8 @@ TABLE = HERE.parents[1] / "src" / "settings" / "settings.c"
 WRITTEN = HERE / "src" / "leasehold" / "_settings.py"
 
 TYPES = {
-    "SETTING_TEXT": "str", "SETTING_SECRET": "str", "SETTING_NAME": "str", "SETTING_LABELS": "str", "SETTING_LINES": "Sequence[str]",
+    "SETTING_TEXT": "str", "SETTING_SECRET": "str", "SETTING_NAME": "str", "SETTING_LABELS": "str", "SETTING_LABEL_SELECTOR": "str",
+    "SETTING_LINES": "Sequence[str]",
     "SETTING_PERCENT": "str", "SETTING_FACTOR": "Union[float, str]", "SETTING_YES_NO": "Union[bool, str]", "SETTING_CHOICE": "Union[bool, str]",
     "SETTING_DURATION": "Duration"}
 # What the table names as the C library and the command line do.

@@ -6,6 +6,7 @@
 
 #include "camel/keys.h"
 #include "camel/names.h"
+#include "settings/labels.h"
 #include "settings/locks.h"
 
 struct reading {
@@ -53,12 +54,18 @@ static bool is_prefixed(const struct key *key)
 /* Adds KEY=VALUE to the selector, in place of another value of that key. */
 static int add_label(leasehold_options *o, const char *label)
 {
-    char others[SETTING_SELECTOR_MAX + 1], *rest = NULL;
+    char others[SETTING_SELECTOR_MAX + 1], kept[SETTING_SELECTOR_MAX + 1] = "", message[MESSAGE_MAX], *rest = NULL;
+    if (!labels_are_good(label)) {
+        snprintf(message, sizeof message, "%.400s is no valid label, like app=reports", label);
+        return options_result(o, LEASEHOLD_ERR_OPTION, message);
+    }
+
+    size_t used = 0;
     snprintf(others, sizeof others, "%s", options_value(o, SETTING_SELECTOR));
-    int error = leasehold_options_set(o, "selector", NULL);
-    for (const char *other = strtok_r(others, ",", &rest); error == 0 && other; other = strtok_r(NULL, ",", &rest))
+    for (const char *other = strtok_r(others, ",", &rest); other; other = strtok_r(NULL, ",", &rest))
         if (strncmp(other, label, strcspn(label, "=") + 1) != 0)
-            error = options_add(o, SETTING_SELECTOR, other);
+            used += (size_t)snprintf(kept + used, sizeof kept - used, "%s%s", used ? "," : "", other);
+    int error = leasehold_options_set(o, "selector", used ? kept : NULL);
     return error < 0 ? error : options_add(o, SETTING_SELECTOR, label);
 }
 

@@ -34,7 +34,8 @@ enum setting_type {
     SETTING_CHOICE,  /* one of `choices` */
     /* At most `most` bytes, which may contain line breaks. It is never shown in a message, and overwritten before it is freed. */
     SETTING_SECRET,
-    SETTING_LABELS, /* KEY=VALUE,... as a label selector; "" selects all; at most `most` bytes */
+    SETTING_LABELS,         /* KEY=VALUE,...; at most `most` bytes */
+    SETTING_LABEL_SELECTOR, /* as for `kubectl -l`; "" selects all; at most `most` bytes */
     /* Several texts, one on each line, at most `most` bytes together. On the command line the flag can be repeated. */
     SETTING_LINES,
 };

@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "base/time.h"
+#include "settings/labels.h"
 #include "settings/options.h"
 #include "wire/object.h"
 #include "base/time_text.h"
@@ -141,7 +142,8 @@ const struct setting settings_table[SETTINGS] = {
     [SETTING_EXTENDED_EVENTS] = { "extended-events", "LEASEHOLD_EXTENDED_EVENTS", "yes|no", "no", NULL, NULL,
                                   "report an event for each renewal that extends the term", SETTING_YES_NO, PROGRAM, 0, 1 },
     [SETTING_SELECTOR] = { "selector", "LEASEHOLD_SELECTOR", "KEY=VALUE,...", "", "every Pod of the namespace", NULL,
-                           "labels of the Pods that are members", SETTING_LABELS, MEMBERS, 0, SETTING_SELECTOR_MAX },
+                           "labels of the Pods that are members; also != and in, as for kubectl", SETTING_LABEL_SELECTOR, MEMBERS, 0,
+                           SETTING_SELECTOR_MAX },
     [SETTING_MEMBER_PODS] = { "member-pods", "LEASEHOLD_MEMBER_PODS", "all|ready", "all", NULL, "all|ready",
                               "which of the selected Pods are members: all, or only those that are running and ready", SETTING_CHOICE,
                               MEMBERS, 0, 0 },
@@ -307,47 +309,6 @@ static int parse_duration(const struct setting *setting, const char *value, int6
     return 0;
 }
 
-/* True for a valid part of a label: at most 63 letters, digits, '-', '_' and '.', with a letter or digit at both ends. It may be empty. */
-static bool is_label_word(const char *text, size_t size)
-{
-    enum { LABEL_WORD_MAX = 63 };
-    for (size_t i = 0; i < size; i++) {
-        char c = text[i];
-        bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-        if (!plain && (i == 0 || i == size - 1 || !strchr("-_.", c)))
-            return false;
-    }
-    return size <= LABEL_WORD_MAX;
-}
-
-/* True for a valid key of a label: [PREFIX/]NAME. The prefix is a DNS subdomain. */
-static bool is_label_key(const char *text, size_t size)
-{
-    const char *slash = memchr(text, '/', size);
-    char prefix[SETTING_NAME_MAX + 1];
-    size_t prefix_size = slash ? (size_t)(slash - text) : 0;
-    if (prefix_size > SETTING_NAME_MAX)
-        return false;
-    memcpy(prefix, text, prefix_size);
-    prefix[prefix_size] = '\0';
-    size_t name = slash ? prefix_size + 1 : 0;
-    return (!slash || object_name_is_good(prefix)) && size > name && is_label_word(text + name, size - name);
-}
-
-/* Checks labels of the form KEY=VALUE,... and returns their size, or -1 if they are not valid. */
-static int64_t parse_labels(const char *value)
-{
-    for (const char *at = value; *value;) {
-        const char *end = strchrnul(at, ','), *equals = memchr(at, '=', (size_t)(end - at));
-        if (!equals || !is_label_key(at, (size_t)(equals - at)) || !is_label_word(equals + 1, (size_t)(end - equals - 1)))
-            return -1;
-        if (!*end)
-            break;
-        at = end + 1;
-    }
-    return (int64_t)strlen(value);
-}
-
 int setting_truth(const char *value)
 {
     static const char *const words[][2] = { { "no", "yes" }, { "false", "true" }, { "off", "on" }, { "0", "1" } };
@@ -390,8 +351,11 @@ static int parse(const struct setting *setting, const char *value, int64_t *ret)
         choice = parse_choice(setting->choices, setting_spelling(setting, value));
         break;
     case SETTING_LABELS:
-        *ret = parse_labels(value);
-        return *ret < 0 ? -1 : 0;
+        *ret = (int64_t)size;
+        return labels_are_good(value) ? 0 : -1;
+    case SETTING_LABEL_SELECTOR:
+        *ret = (int64_t)size;
+        return labels_selector_is_good(value) ? 0 : -1;
     default:
         return -1;
     }
@@ -412,6 +376,7 @@ static const char *wanted(const struct setting *setting)
         [SETTING_YES_NO] = "yes or no",
         [SETTING_CHOICE] = "one of these",
         [SETTING_LABELS] = "labels with their values, like app=reports,tier=web",
+        [SETTING_LABEL_SELECTOR] = "a label selector, like app=reports,tier!=web",
     };
     return forms[setting->type];
 }
@@ -488,7 +453,8 @@ int setting_parse(const struct setting *setting, const char *value, int64_t *ret
     bool is_text = setting->type == SETTING_TEXT || setting->type == SETTING_SECRET || setting->type == SETTING_LINES;
     if ((!is_text && strlen(value) > SETTING_TEXT_MAX) || parse(setting, value, &number) < 0)
         return refuse(setting, value, message);
-    if ((is_text || setting->type == SETTING_LABELS) && number > setting->most) {
+    bool has_labels = setting->type == SETTING_LABELS || setting->type == SETTING_LABEL_SELECTOR;
+    if ((is_text || has_labels) && number > setting->most) {
         snprintf(message, MESSAGE_MAX, "%s has %lld bytes, at most %lld are allowed", setting->name, (long long)number,
                  (long long)setting->most);
         return LEASEHOLD_ERR_OPTION;

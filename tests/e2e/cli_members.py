@@ -118,7 +118,10 @@ class Members(World):
         self.pod("b", labels={"app": "other"})
         for words in (("-l", "app=other"), ("-lapp=other",), ("-l=app=other",), ("-vl", "app=other")):
             self.assertEqual(self.leasehold("members", *words, "-o", "name").stdout, "b\n", words)
-        self.sees(self.watch("-l", "app=other"), "b")
+        for selector in ("app==other", "app, app = other", "app in (other, third),!tier", "app notin (x),app!=x,app in(other)"):
+            self.assertEqual(self.leasehold("members", "-l", selector, "-o", "name").stdout, "b\n", selector)
+        self.assertEqual(self.leasehold("members", "-l", "app!=other", "-o", "name").stdout, "a\n")
+        self.sees(self.watch("-l", "app in (other)"), "b")
         for command in ("run", "inject", "watch", "members", "doctor"):
             self.assertIn("-l, --selector", self.leasehold(command, "--help").stdout)
         self.assertIn("CMD with its options goes after --", self.leasehold("run", "g", "ls", "-l").stderr)
@@ -344,7 +347,7 @@ class Members(World):
     def test_bad_input(self):
         for words, parts in (
                 (["members", "a", "b"], ["one GROUP"]),
-                (["members", "--selector", "app"], ["selector is app", "app=reports"]),
+                (["members", "--selector", "app in"], ["selector is app in", "app=reports"]),
                 (["members", "--selector", "app=x y"], ["selector is app=x y"]),
                 (["members", "--selector", "a=" + "x" * 64], ["selector"]),
                 (["members", "--member-pods", "some"], ["some", "all|ready"]),

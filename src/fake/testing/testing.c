@@ -8,6 +8,7 @@
 #include "base/bug.h"
 #include "service/group.h"
 #include "fake/testing/host.h"
+#include "settings/labels.h"
 #include "wire/dialect.h"
 #include "wire/object.h"
 
@@ -121,8 +122,8 @@ static const char *namespace_of(const leasehold_service *s)
 
 int leasehold_testing_put_pod(leasehold_service *s, const char *name, const char *labels, bool ready)
 {
-    char message[MESSAGE_MAX];
-    if (!s || !name || (labels && setting_parse(&settings_table[SETTING_SELECTOR], labels, NULL, message) < 0))
+    bool has_bad_labels = labels && (strlen(labels) > SETTING_SELECTOR_MAX || !labels_are_good(labels));
+    if (!s || !name || has_bad_labels)
         return service_refuse(s, name ? "labels" : "name");
     struct world *w = host_enter(s);
     if (!w)

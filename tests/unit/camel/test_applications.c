@@ -131,6 +131,14 @@ static void an_option_overrides_both_readings(void **state)
     assert_string_equal(lock(LOCK_CAMELS), "Lease n/x-g");
 }
 
+static void a_label_of_camel_is_no_selector(void **state)
+{
+    (void)state;
+    rejects("camel.cluster.kubernetes.cluster-labels[app] = a,b", "app=a,b is no valid label");
+    reads("selector = tier in (a,b)\ncamel.cluster.kubernetes.cluster-labels[app] = a");
+    is("selector", "tier in (a,b),app=a");
+}
+
 static void yaml_is_read_as_the_frameworks_do(void **state)
 {
     (void)state;
@@ -381,6 +389,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(each_form_names_its_locks, ends),
         cmocka_unit_test_teardown(an_option_overrides_both_readings, ends),
+        cmocka_unit_test_teardown(a_label_of_camel_is_no_selector, ends),
         cmocka_unit_test_teardown(yaml_is_read_as_the_frameworks_do, ends),
         cmocka_unit_test_teardown(keys_of_the_application_are_neither_ours_nor_typos, ends),
         cmocka_unit_test_teardown(a_key_without_effect_gets_a_warning, ends),

@@ -35,12 +35,13 @@ static void refused_values_say_what_is_wanted(void **state)
     refuses("lock", "endpoints", "lock is endpoints, but must be one of: lease|configmap");
     refuses("identity", "a\nb", "identity has a control character in it");
     refuses("identity", "a\xff", "identity is not UTF-8");
-    refuses("selector", "app", "selector is app, but must be labels with their values, like app=reports,tier=web");
-    refuses("selector", "app=a b", "selector is app=a b, but must be labels with their values, like app=reports,tier=web");
-    refuses("selector", "app=x,", "selector is app=x,, but must be labels with their values, like app=reports,tier=web");
-    refuses("selector", "app!=x", "selector is app!=x, but must be labels with their values, like app=reports,tier=web");
-    refuses("selector", "Not-A-Domain/app=x",
-            "selector is Not-A-Domain/app=x, but must be labels with their values, like app=reports,tier=web");
+    refuses("label-pod", "app!=x", "label-pod is app!=x, but must be labels with their values, like app=reports,tier=web");
+    refuses("selector", "app=a b", "selector is app=a b, but must be a label selector, like app=reports,tier!=web");
+    refuses("selector", "app=x,", "selector is app=x,, but must be a label selector, like app=reports,tier!=web");
+    refuses("selector", "app in (a", "selector is app in (a, but must be a label selector, like app=reports,tier!=web");
+    refuses("selector", "app in a", "selector is app in a, but must be a label selector, like app=reports,tier!=web");
+    refuses("selector", "!app=x", "selector is !app=x, but must be a label selector, like app=reports,tier!=web");
+    refuses("selector", "Not-A-Domain/app=x", "selector is Not-A-Domain/app=x, but must be a label selector, like app=reports,tier!=web");
     refuses("member-pods", "some", "member-pods is some, but must be one of: all|ready");
     refuses("watch-refresh-interval", "-1y",
             "watch-refresh-interval: -1y is not a duration: write numbers with units, as in 15s, 500ms or 1m30s");

@@ -23,7 +23,7 @@ class RosterOptions(TypedDict, total=False):
     namespace: str
     """Namespace of the lock. Default: from the context, or the Pod's."""
     selector: str
-    """Labels of the Pods that are members. Default: every Pod of the namespace."""
+    """Labels of the Pods that are members; also != and in, as for kubectl. Default: every Pod of the namespace."""
     member_pods: str
     """Which of the selected Pods are members: all, or only those that are running and ready (all, ready). Default: all."""
     watch_refresh_interval: Duration
