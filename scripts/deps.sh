@@ -13,7 +13,7 @@ package="file"
 cross="gcc-aarch64-linux-gnu libc6-dev-arm64-cross"
 [ "$(uname -m)" != aarch64 ] || cross="gcc-x86-64-linux-gnu libc6-dev-amd64-cross"
 package_test="buildah mmdebstrap systemd"
-node="iptables libcrypt1 libpcre2-8-0 zlib1g default-jdk-headless maven" # for kube-proxy, the libraries of nginx, and examples/camel
+node="iptables libcrypt1 libpcre2-8-0 zlib1g default-jdk-headless maven jq" # for kube-proxy, the libraries of nginx, examples/camel, and the manual
 vm_test="mmdebstrap cpio qemu-system-x86"
 # Released Camel as a peer, a store that takes tokens, and strace for make profile; Go comes apart, see tests/interop/README.md.
 interop="default-jdk-headless maven postgresql strace"

@@ -11,7 +11,7 @@ from run import ROOT, fences_of
 
 NO_CODE = {"", "text", "yaml", "toml", "cmake", "properties"}
 CALL = re.compile(r"leasehold[_.:][\w:]+\(")  # is code, whatever its fence says
-BUILD_FILES = {"CMakeLists.txt", "Dockerfile", "go.mod", "pom.xml", "deployment.yaml"}
+BUILD_FILES = {"CMakeLists.txt", "Dockerfile", "go.mod", "pom.xml", "requirements.txt"}
 # Shell lines that may decide by themselves when to work. The others are commands, or leave that to `leasehold run`, or name the leader's Pod for kubectl.
 SHELL_PROGRAM = re.compile(r"\bdone\b|/leader\b|--status-file|leasehold (wait|status|watch|candidate|sidecar) .*(&&|\|(?! jq -r \.pod\))|; then)")
 
@@ -68,7 +68,7 @@ PLACES: dict[Callable[[str], list[str]], list[str]] = {
 
 
 def is_source(path: pathlib.Path) -> bool:
-    return path.is_file() and not path.is_symlink() and path.name not in BUILD_FILES
+    return path.is_file() and not path.is_symlink() and path.name not in BUILD_FILES and path.suffix != ".yaml"
 
 
 def blocks() -> Iterator[Block]:

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Installs Helm, nginx, and what a Kubernetes node needs beside the programs of tests/interop/build-server.sh: from conda-forge (by micromamba)
-# and, without installing a package, from Debian. Prints their folder, which is in the same cache. What is there already is skipped.
+# Installs Helm, nginx, Redis, Celery, and what a Kubernetes node needs beside the programs of tests/interop/build-server.sh: by micromamba, by
+# pip and, without installing a package, from Debian. Prints their folder, which is in the same cache. What is there already is skipped.
 set -eu
 
 version=1.34.3
@@ -48,6 +48,20 @@ if [ ! -d "$out/nginx" ]; then
     unpack nginx nginx-common
     mv -T "$new/debian" "$out/nginx"
     rm -r "$new"
+fi
+if [ ! -d "$out/redis" ]; then
+    new=$(mktemp -d "$out.XXXXXX")
+    trap 'rm -rf "$new"' EXIT
+    micromamba create -y -q -p "$new/conda" -c conda-forge redis-server=7.2 >&2
+    mv -T "$new/conda" "$out/redis"
+    rm -r "$new"
+fi
+# A virtual environment cannot be moved, so its copy of the requirements shows that it is complete. Pods mount the Python of /usr/bin.
+requirements=$(dirname "$0")/../../examples/celery/requirements.txt
+if ! cmp -s "$requirements" "$out/celery/requirements.txt"; then
+    /usr/bin/python3 -m venv --clear "$out/celery" >&2
+    "$out/celery/bin/pip" install --quiet --disable-pip-version-check -r "$requirements" >&2
+    cp "$requirements" "$out/celery"
 fi
 add_program kubernetes-node=$version kube-proxy kube-proxy
 for helm in 3.19.0 4.2.0; do

@@ -52,6 +52,9 @@ IMAGES: dict[str, dict[str, object]] = {
     "pause:1": {"Entrypoint": WAIT_FOR_EVER},
     STATIC: {"Entrypoint": ["/leasehold"], "User": "65532:65532"},
     "reports-worker:1.0": {},
+    "reports-worker:1.1": {},
+    "reports-worker:1.2": {"Env": [f"PATH={PATH}", "WORKER=--exit-after 1000 --exit-code 1"]},
+    **{name: {} for name in ("tasks:1.0", "tasks:1.1", "redis:7")},  # celery_beat.py mounts their programs
     "routes-worker:1.0": {},
     "any-image:1.0": {},
     "httpd-like:1.0": {"StopSignal": "SIGWINCH"},

@@ -18,6 +18,8 @@ import clients
 import outlive
 from applied import applied_deployment, applied_stateful_set
 from camel import camel_rollout
+from celery_beat import celery_beat
+from guides import guides
 from hardened import hardened_with_kill, hardened_without_kill
 from interop.kubeconfig_hosts import other_hosts
 from interop.realserver import REPOSITORY
@@ -270,8 +272,8 @@ def kubeconfigs(place: Place) -> None:
     ensure(not found, found)
 
 
-LONG_TESTS: tuple[Test, ...] = (alerts, alerts_without_pods, camel_rollout, applied_deployment, applied_stateful_set, hardened_with_kill,
-                                hardened_without_kill)
+LONG_TESTS: tuple[Test, ...] = (celery_beat, guides, alerts, alerts_without_pods, camel_rollout, applied_deployment, applied_stateful_set,
+                                hardened_with_kill, hardened_without_kill)
 TESTS: tuple[Test, ...] = (zone, service, sidecar, owned_lease, rollout, crash_release, removal, stop_signal, one_of, slots, configmap, pod_age,
                            kubeconfigs)
 

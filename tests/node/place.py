@@ -100,7 +100,10 @@ class Place:
     def objects(self, manifest: str) -> list[Object]:
         """Those of a file in deploy/, in this namespace."""
         text = (REPOSITORY / "deploy" / manifest).read_text().replace("namespace: default", f"namespace: {self.name}").replace(":default:", f":{self.name}:")
-        text = self.kubectl("create", "--dry-run=client", "-o", "json", "-f", "-", stdin=text)
+        return self.parsed(text)
+
+    def parsed(self, manifests: str) -> list[Object]:
+        text = self.kubectl("create", "--dry-run=client", "-o", "json", "-f", "-", stdin=manifests)
         return list(json.loads("[" + text.replace("\n}\n{", "\n},{") + "]"))
 
     def apply(self, *manifests: str, change: Change = unchanged, only: str = "") -> None:

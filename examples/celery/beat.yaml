@@ -1,0 +1,16 @@
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: beat
+spec:
+  replicas: 1
+  selector:
+    matchLabels: {app: beat}
+  template:
+    metadata:
+      labels: {app: beat}
+    spec:
+      containers:
+      - name: beat
+        image: REGISTRY/tasks:1.0
+        command: [celery, --app=tasks, beat, --loglevel=INFO]
