@@ -91,6 +91,6 @@ void right_explain_refusal(const struct right *right, const struct status *statu
     const char *scope = right->namespace_ ? "namespace " : "all namespaces";
     const char *role = right->namespace_ ? "Role" : "ClusterRole";
     right_rule(right, rule, sizeof rule);
-    snprintf(ret, size, "the API server forbids to %s %s in %s%.80s: add a rule to the %s: %s (it says: %.200s)", right->verb,
-             right->resource, scope, namespace_, role, rule, status->message[0] ? status->message : "nothing");
+    snprintf(ret, size, "the API server forbids to %s %s in %s%.80s: add a rule to the %s: %s, or check its binding (it says: %.200s)",
+             right->verb, right->resource, scope, namespace_, role, rule, status->message[0] ? status->message : "nothing");
 }

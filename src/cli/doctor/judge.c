@@ -244,7 +244,8 @@ static void judge_denied(const struct doctor_rights *rights, const struct doctor
                 right->must && !fails ? "if the lock is deleted, no candidate can create it" : right->use);
     const struct right missing = { right->verb, right->api_group, right->resource, .name = right->name[0] ? right->name : NULL };
     right_rule(&missing, rule, sizeof rule);
-    doctor_advise(r, "apply %s with its names, or add to the Role: %s", right->file, rule);
+    doctor_advise(r, "check the account and namespace in the RoleBinding, apply %s with its names, or add to the Role: %s", right->file,
+                  rule);
 }
 
 static void judge_unwanted(const struct doctor_rights *rights, const struct doctor_right *right, struct doctor_report *r)

@@ -64,7 +64,9 @@ static void on_end(void *user, const struct subprocess_result *result, leasehold
         return;
     }
 
-    if (s->action != VITAL_EXEC && result->end == SUBPROCESS_EXITED)
+    if (s->action == VITAL_HTTP && result->end == SUBPROCESS_EXITED)
+        snprintf(reason, sizeof reason, "%s port %d, path %.100s: %s", s->host, s->port, s->path, result->complaint);
+    else if (s->action == VITAL_TCP && result->end == SUBPROCESS_EXITED)
         snprintf(reason, sizeof reason, "%s port %d: %s", s->host, s->port, result->complaint);
     else
         check_describe(result, reason);

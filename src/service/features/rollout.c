@@ -102,8 +102,10 @@ static void explain(const struct rollout *r, const struct survey *s, char messag
         snprintf(why, size, "waiting for the lock, to try its worker");
         break;
     case ROLLOUT_REQUEST_IS_UNHEARD:
-        snprintf(why, size, "%.80s has not handed over, perhaps because the API server is slow; to begin the trial, run `%.700s`", holder,
-                 transfer);
+        snprintf(
+            why, size,
+            "%.80s has not handed over: perhaps its worker is still stopping, or the API server is slow; to begin the trial, run `%.700s`",
+            holder, transfer);
         break;
     case ROLLOUT_LEADER_IS_FOREIGN:
         snprintf(why, size, "%.80s does not use Leasehold, and cannot hand over; stop it to begin the trial", holder);

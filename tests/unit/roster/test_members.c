@@ -342,7 +342,7 @@ static void what_is_forbidden_is_told_once_and_tried_again(void **state)
         script_answer(w, script_take(w, "GET", "limit=250"), 403, script_status(403, "Forbidden", "pods is forbidden"));
         if (i == 0)
             warns("forbids to list pods in namespace default: add a rule to the Role: apiGroups: [\"\"], resources: [\"pods\"], verbs: "
-                  "[\"list\", \"watch\"] (it says: pods is forbidden)");
+                  "[\"list\", \"watch\"], or check its binding (it says: pods is forbidden)");
         script_no_event(w);
         script_advance(w, 100);
         script_nothing(w);
