@@ -12,8 +12,8 @@ from run import ROOT, fences_of
 NO_CODE = {"", "text", "yaml", "toml", "cmake", "properties"}
 CALL = re.compile(r"leasehold[_.:][\w:]+\(")  # is code, whatever its fence says
 BUILD_FILES = {"CMakeLists.txt", "Dockerfile", "go.mod", "pom.xml", "requirements.txt"}
-# Shell lines that may decide by themselves when to work. The others are commands, or leave that to `leasehold run`, or name the leader's Pod for kubectl.
-SHELL_PROGRAM = re.compile(r"\bdone\b|/leader\b|--status-file|leasehold (wait|status|watch|candidate|sidecar) .*(&&|\|(?! jq -r \.pod\))|; then)")
+# Shell lines that may decide by themselves when to work. The others are commands, or leave that to `leasehold run`, or print a Pod or the heirs.
+SHELL_PROGRAM = re.compile(r"\bdone\b|/leader\b|--status-file|leasehold (wait|status|watch|candidate|sidecar) .*(&&|\|(?! jq -r \.pod\)| jq \.heirs)|; then)")
 
 
 @dataclasses.dataclass(frozen=True)
