@@ -95,6 +95,9 @@ class Outlive(Workers):
         dead = self.work("a", "b", "c")
         self.works("a")
         self.assertEqual(self.leasehold("status", "g").stderr, "")
+        warning = f"but the leader has lease-duration {LEASE}s and outlive"
+        self.assertIn(warning, self.leasehold("doctor", "g").stdout)
+        self.assertNotIn(warning, self.leasehold("doctor", "g", *self.flags()).stdout)
         for process in dead:
             kill_at_one_blow(process.pid)
         time.sleep(LEASE)
@@ -162,6 +165,16 @@ class Outlive(Workers):
             self.run_worker("a", flags=(*self.flags(), "--slots=1"), stderr=stderr)
         wait_for(lambda: "g-0: no other candidate promises to wait" in log.read_text(), log.read_text)
         self.assertEqual([self.lease(name)["spec"]["leaseDurationSeconds"] for name in ("g", "g-0")], [LEASE, LEASE])
+
+    @pytest.mark.timed
+    def test_the_warning_is_withdrawn_when_an_heir_arrives(self) -> None:
+        self.put_lease("g", {})
+        log = self.folder / "a.log"
+        with open(log, "w") as stderr:
+            self.run_worker("a", flags=self.flags(), stderr=stderr)
+        wait_for(lambda: "no other candidate promises to wait" in log.read_text(), log.read_text)
+        self.run_worker("b", flags=self.flags())
+        wait_for(lambda: "the work can go on for" in log.read_text(), log.read_text)
 
     @pytest.mark.timed
     def test_a_job_keeps_the_short_lease(self) -> None:

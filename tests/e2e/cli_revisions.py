@@ -73,7 +73,7 @@ class Revisions(Workers):
         self.start("again", *flags, command=("false",))
         self.answers("again", r"503 revision bad is not proven: its trial has failed; .* `leasehold transfer g --to again -n default`")
         wait_for(lambda: "its trial has failed" in self.log("again"), "the reason in the log")
-        self.assertIn("Pods of revision bad are not ready", self.leasehold("status", "g").stderr)
+        self.assertIn("Pods of revision bad are unready", self.leasehold("status", "g").stderr)
 
     def test_the_leader_is_ready_while_its_worker_is(self) -> None:
         ready = self.folder / "ready"

@@ -40,7 +40,31 @@ class Stalled(Workers):
         self.lead("old", "one")
         self.assertEqual(self.run_worker("new", "false", flags=("--revision", "two")).wait(PATIENCE), 1)
         self.works("old", self.events("new")[-1]["boottime_ns"])
-        self.assertIn("if such Pods remain, roll back, or for another trial delete one or run `leasehold transfer g --to POD -n default`", self.hints("g"))
+        self.assertIn("ignore this if these Pods are gone; otherwise roll back, or for another trial delete such a Pod or run "
+                      "`leasehold transfer g --to POD -n default`", self.hints("g"))
+
+    def test_a_failed_trial_is_shown_while_its_pods_remain(self) -> None:
+        def says(words: str) -> str:
+            return wait_for(lambda: words in (said := self.hints("g")) and said, words)
+
+        self.lead("app-one-aaaaa", "one")
+        self.put_pod("app-one-aaaaa", {HASH: "one"}, ready=True)
+        self.assertEqual(self.run_worker("app-two-bbbbb", "false", flags=("--revision", "two")).wait(PATIENCE), 1)
+        self.works("app-one-aaaaa", self.events("app-two-bbbbb")[-1]["boottime_ns"])
+        pods = ("app-two-aaaaa", "app-two-bbbbb", "app-two-ccccc")
+        for pod in pods:
+            self.put_pod(pod, {HASH: "two"})
+        says(f"`kubectl logs -l {HASH}=two --all-containers --prefix --tail=-1 -n default` says why")
+
+        restarts = [{"name": "proxy", "restartCount": 0}, {"name": "c", "restartCount": 1}]
+        self.request("PATCH", f"{PODS}/app-two-bbbbb/status", {"status": {"containerStatuses": restarts}}, "application/merge-patch+json")
+        self.assertNotIn("app-two-aaaaa", says("`kubectl logs app-two-bbbbb -c c --previous -n default` says why\nleasehold status: roll back"))
+
+        for pod in pods:
+            self.request("DELETE", f"{PODS}/{pod}")
+        wait_for(lambda: self.hints("g") == self.hints() == "", "silence")
+        self.fault(action="refuse", code=403, resource="pods")
+        says("ignore this if these Pods are gone")
 
     def test_the_transfer_names_the_lock(self) -> None:
         for kind, named in (("lease", "--lock-name x"), ("configmap", "--lock configmap --lock-name x")):

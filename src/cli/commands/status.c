@@ -235,25 +235,56 @@ static void explain_wait(const struct list_row *row, const leasehold_options *o)
     cli_log("status", "if the last leader is dead, run `%s`", command);
 }
 
-static void suggest_transfer(const struct list_row *row)
+static void suggest_transfer(const struct list_row *row, const char *condition)
 {
     char words[MESSAGE_MAX] = "";
     command_text_add(words, "transfer ", row->group);
     command_text_add(words, " --to POD -n ", row->namespace_);
     command_text_add(words, " --lock ", dialect_find(row->lock)->shared ? row->lock : "");
     command_text_add(words, " --lock-name ", strcmp(row->name, row->group) != 0 ? row->name : "");
-    cli_log("status", "if such Pods remain, roll back, or for another trial delete one or run `%s %s`", program_name, words);
+    cli_log("status", "%sroll back, or for another trial delete such a Pod or run `%s %s`", condition, program_name, words);
 }
 
-static void explain_trials(const struct list_row *row)
+/* Writes the arguments of `kubectl logs` that show a trial, or nothing if its Pods are gone. A worker that exits causes a restart. */
+static void find_trial_log(const struct pod_list *pods, const char *label, const char *revision, char ret[MESSAGE_MAX])
 {
+    for (size_t i = 0; i < pods->count; i++) {
+        const json_t *pod = pod_list_item(pods, i), *metadata = json_object_get(pod, "metadata");
+        const json_t *containers = json_object_get(json_object_get(pod, "status"), "containerStatuses");
+        const char *value = object_text(json_object_get(json_object_get(metadata, "labels"), label));
+        if (!value || strcmp(value, revision) != 0 || json_object_get(metadata, "deletionTimestamp"))
+            continue;
+        if (!ret[0])
+            snprintf(ret, MESSAGE_MAX, "-l %s=%s --all-containers --prefix --tail=-1", label, revision);
+        for (size_t k = 0; k < json_array_size(containers); k++)
+            if (json_integer_value(json_object_get(json_array_get(containers, k), "restartCount")) > 0)
+                snprintf(ret, MESSAGE_MAX, "%s -c %s --previous", json_string_value(json_object_get(metadata, "name")),
+                         json_string_value(json_object_get(json_array_get(containers, k), "name")));
+    }
+}
+
+/* `pods` are those of other revisions than the leader's; NULL: not known. Returns true if it has named the log of a trial. */
+static bool explain_trials(const struct list_row *row, const struct pod_list *pods, const char *label)
+{
+    bool has_named_log = false;
     for (size_t i = 0; i < row->revisions.tried.count; i++) {
         const struct revision *r = &row->revisions.tried.items[i];
-        cli_log("status", "%s: any standby Pods of revision %s are not ready, since its worker has not been healthy (trial %d: %s)",
-                row->group, r->name, r->trials, trial_state(row, r));
-        if (strcmp(trial_state(row, r), "running") != 0)
-            suggest_transfer(row);
+        const char *state = trial_state(row, r);
+        char log[MESSAGE_MAX] = "";
+        bool has_failed = strcmp(state, "failed") == 0;
+        if (pods)
+            find_trial_log(pods, label, r->name, log);
+        if (has_failed && pods && !log[0])
+            continue;
+        cli_log("status", "%s: Pods of revision %s are unready, since %s (trial %d: %s)", row->group, r->name,
+                has_failed ? "its worker has not been healthy" : "its worker leads on trial and is not healthy yet", r->trials, state);
+        if (log[0])
+            cli_log("status", "`kubectl logs %s -n %s` says why", log, row->namespace_);
+        if (strcmp(state, "running") != 0)
+            suggest_transfer(row, has_failed && !pods ? "ignore this if these Pods are gone; otherwise " : "");
+        has_named_log = has_named_log || log[0];
     }
+    return has_named_log;
 }
 
 /* Returns the length of the workload's name. To name a Pod, a Deployment appends -HASH-RANDOM, and a StatefulSet -ORDINAL. */
@@ -265,24 +296,30 @@ static size_t workload_length(const char *pod, bool is_deployment)
     return length;
 }
 
-/* The lock does not show a rollout that waits before its trial. This is only a hint, so all errors are ignored. */
-static void explain_pods(const struct arguments *a, const struct list_row *row)
+/* The lock shows neither which Pods remain, nor a rollout that waits before its trial. These are only hints, so all errors are ignored. */
+static void explain_rollout(const struct arguments *a, const struct list_row *row, bool is_in_detail)
 {
     const char *leader = row->record.holder, *revision = leading_revision(row);
     bool is_deployment = strstr(leader, revision);
     const char *label = is_deployment ? "pod-template-hash" : "controller-revision-hash";
+    size_t length = workload_length(leader, is_deployment);
+    bool is_label = revision[0] && (is_deployment || (strncmp(revision, leader, length) == 0 && revision[length] == '-'));
     char selector[SETTING_SELECTOR_MAX], path[POD_PATH_MAX], message[MESSAGE_MAX];
     struct patience p = patience_begin(ADDRESS_WAIT_NS, true);
+    struct pod_list list = { .count = 0 };
     struct api *api;
     snprintf(selector, sizeof selector, "%s,%s!=%s", label, label, revision);
-    if (!revision[0] || pod_list_path(row->namespace_, selector, "", path, sizeof path) < 0 || api_open(a, &p, &api, message) < 0)
-        return;
+    bool needs_pods = is_label && (is_in_detail || row->revisions.tried.count > 0);
+    if (needs_pods && pod_list_path(row->namespace_, selector, "", path, sizeof path) >= 0 && api_open(a, &p, &api, message) >= 0) {
+        struct api_answer answer;
+        api_request(api, "GET", path, NULL, NULL, ADDRESS_WAIT_NS, &answer);
+        pod_list_parse(answer.body, answer.size, &list);
+        api_answer_clear(&answer);
+        api_close(api);
+    }
 
-    struct api_answer answer;
-    struct pod_list list = { .count = 0 };
-    api_request(api, "GET", path, NULL, NULL, ADDRESS_WAIT_NS, &answer);
-    pod_list_parse(answer.body, answer.size, &list);
-    for (size_t i = 0, length = workload_length(leader, is_deployment); i < list.count; i++) {
+    bool has_named_log = explain_trials(row, list.json && !list.next[0] ? &list : NULL, label);
+    for (size_t i = 0; is_in_detail && !has_named_log && i < list.count; i++) {
         struct pod pod;
         bool waits = pod_read(pod_list_item(&list, i), &pod) == 0 && !pod.ready && !pod.terminating;
         if (waits && workload_length(pod.name, is_deployment) == length && strncmp(pod.name, leader, length) == 0) {
@@ -292,8 +329,6 @@ static void explain_pods(const struct arguments *a, const struct list_row *row)
         }
     }
     pod_list_clear(&list);
-    api_answer_clear(&answer);
-    api_close(api);
 }
 
 static int print_rows(const struct arguments *a, const struct list_row *rows, size_t count)
@@ -311,10 +346,8 @@ static int print_rows(const struct arguments *a, const struct list_row *rows, si
     for (size_t i = 0; i < count; i++) {
         explain_silence(&rows[i]);
         explain_wait(&rows[i], a->options);
-        explain_trials(&rows[i]);
+        explain_rollout(a, &rows[i], i == 0 && is_table && (count == 1 || a->operands_count > 0));
     }
-    if (is_table && (count == 1 || a->operands_count > 0))
-        explain_pods(a, &rows[0]);
     if (result < 0)
         cli_log("status", "out of memory");
     return result < 0 ? EXIT_FAILED : EXIT_OK;

@@ -192,6 +192,7 @@ struct doctor_lock {
     int64_t created_us; /* 0: not known */
     int64_t now_us;
     int64_t assumed_lease_ns;        /* how long to wait for a holder whose record has no lease duration */
+    int64_t lease_ns;                /* our own lease duration; 0: not known */
     bool outlives;                   /* the option outlive is set */
     char heirs[DOCTOR_TEXT_MAX / 3]; /* of the holder, as in "its heirs b and c" */
     bool is_on_one_machine;          /* the holder and all its heirs */

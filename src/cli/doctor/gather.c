@@ -449,6 +449,7 @@ static void examine_object(struct examination *x, const struct api_answer *answe
     l.shared = x->dialect->shared;
     l.now_us = now_wall_us();
     l.assumed_lease_ns = options_foreign_lease(x->a->options);
+    l.lease_ns = x->settings.election.lease_duration_ns;
     l.outlives = x->settings.election.outlive_ns != 0;
     reason_of(answer, reason, sizeof reason);
     if (object) {

@@ -134,7 +134,7 @@ static void judge_transport(const struct doctor_server *s, struct doctor_report 
     } else if (s->certificate_us == 0) {
         doctor_find(r, DOCTOR_OK, "tls", "the certificate is trusted and has the server's name; its end date is not known");
     } else if (left_us < CERTIFICATE_SOON_US) {
-        doctor_find(r, DOCTOR_WARN, "tls", "the server's certificate expires on %s, in %" PRId64 " days", until, left_us / DAY_US);
+        doctor_find(r, DOCTOR_WARN, "tls", "the server's certificate expires on %s, which is soon", until);
         doctor_advise(r, "renew it before that: every leader stops without it");
     } else {
         doctor_find(r, DOCTOR_OK, "tls", "the certificate is trusted, has the server's name, and is good until %s", until);
@@ -466,8 +466,8 @@ void doctor_judge_machine(const struct doctor_machine *m, struct doctor_report *
     else
         doctor_find(r, DOCTOR_OK, "memory", "`run` can lock the process that stops the work in memory");
     if (m->memory_error)
-        doctor_advise(r, "raise it (ulimit -l, LimitMEMLOCK= of a unit), or give CAP_IPC_LOCK; until then, only the kernel's timer may "
-                         "stop the work on a machine that swaps");
+        doctor_advise(r, "without swap you can ignore this, and the kernel's timer ends the work in time anyway; or raise the limit "
+                         "(ulimit -l, LimitMEMLOCK= of a unit; for Pods, of the container runtime's unit), or give CAP_IPC_LOCK");
     if (m->low_priority) {
         doctor_find(r, DOCTOR_WARN, "priority",
                     "`run` cannot raise its priority: a worker with hundreds of busy processes could work past its lease");

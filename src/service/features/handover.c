@@ -120,7 +120,7 @@ void handover_request(leasehold_group *g, json_t *object, uint64_t token, const 
     bool is_there = handover_parse(g->lock->dialect->handover(object, g->name), &h) && h.token == token;
     if (!r || r->call || is_there || g->lock->write || g->lock->demand.write.has_records)
         return;
-    service_log(g->service, LEASEHOLD_LOG_WARNING, "%s: taking over, since %s", g->name, reason);
+    service_log(g->service, LEASEHOLD_LOG_WARNING, "%s: asking the leader to hand over, since %s", g->name, reason);
     h = (struct handover){ .token = token };
     snprintf(h.to, sizeof h.to, "%s", g->identity);
     send_answer(r, object, &h);

@@ -62,11 +62,12 @@ void heirs_log(struct heirs *h)
 
     if (memcmp(h->logged, heir, sizeof h->logged) != 0) {
         memcpy(h->logged, heir, sizeof h->logged);
+        int level = h->alone_ns == LEASEHOLD_NEVER ? LEASEHOLD_LOG_WARNING : LEASEHOLD_LOG_INFO; /* it withdraws the warning below */
         h->alone_ns = 0;
         write_heirs(h, heirs);
         setting_duration_text(election_settings_outlive_within_ns(election_settings(e), long_ns), left);
         if (heir[0])
-            service_log(h->group->service, LEASEHOLD_LOG_INFO,
+            service_log(h->group->service, level,
                         "%s: without the API server, the work can go on for %s, as long as %s can be reached; they may take over",
                         h->group->name, left, heirs);
     }

@@ -130,7 +130,7 @@ static void server(void **state)
     assert_false(doctor_failed(&r));
     s.certificate_us = NOW_US + 3 * DAY_US;
     assert_true(doctor_judge_server(&s, &r));
-    found(&r, DOCTOR_WARN, "expires on 2025-11-27, in 3 days", "renew it before that");
+    found(&r, DOCTOR_WARN, "expires on 2025-11-27, which is soon", "renew it before that");
     s.insecure = true;
     assert_true(doctor_judge_server(&s, &r));
     found(&r, DOCTOR_WARN, "any certificate is accepted", "certificate-authority");
