@@ -99,7 +99,7 @@ class Resign(World):
         wait_for(lambda: self.leader("lease", "g") == "only", "a leader")
         result = self.leasehold("resign", "g")
         self.assertEqual((result.returncode, result.stdout), (0, "only\n"))
-        self.assertIn("no candidate has acquired it yet; if there is no other, only leads again", result.stderr)
+        self.assertIn("waiting for the next leader, which is only again if there is no other candidate", result.stderr)
 
     @pytest.mark.timed
     def test_a_transfer_to_nobody_leaves_the_leader_alone(self):

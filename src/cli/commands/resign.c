@@ -201,8 +201,8 @@ static int await_handover(struct client *c, struct session *s, const leasehold_g
         if (!free_since_ns && !leader[0])
             free_since_ns = now_ns();
         if (!warned && !leader[0] && now_ns() - free_since_ns >= FREE_NS) {
-            cli_log(c->command, "%s has released %s, but no candidate has acquired it yet; if there is no other, %s leads again", c->holder,
-                    c->group, c->holder);
+            cli_log(c->command, "%s has released %s; waiting for the next leader, which is %s again if there is no other candidate",
+                    c->holder, c->group, c->holder);
             warned = true;
         }
         int result = await_event(c, s, POLL_NS, &e);
