@@ -158,6 +158,27 @@ def test_the_application_exits_and_does_not_lead(tmp_path: pathlib.Path, before:
         assert not shop.work()
 
 
+@contextlib.contextmanager
+def leader_with_route(folder: pathlib.Path, endpoint: str) -> Iterator[Shop]:
+    with DevServer(LEASEHOLD, kubeconfig=folder / "kubeconfig") as server:
+        run = (LEASEHOLD, "run", "shop", "--kubeconfig", server.kubeconfig, "--lease-duration=10m", "--warm", "--")
+        with contextlib.closing(Shop("shop", folder, ("env", f"FURTHER_ROUTE={endpoint}", *run), camel_shop.plain())) as shop:
+            yield shop
+
+
+def test_a_consumer_that_fails_to_start_ends_the_leader(tmp_path: pathlib.Path) -> None:
+    with leader_with_route(tmp_path, "master:further:timer:further?fixedRate=true&period=0") as shop:
+        assert shop.wait(PATIENCE_S) == 1
+        assert "this JVM cannot lead" in shop.text()
+        assert "Non-positive period" in shop.text()
+
+
+def test_a_failed_exchange_does_not_end_the_leader(tmp_path: pathlib.Path) -> None:
+    with leader_with_route(tmp_path, "master:further:timer:further?delay=0&period=200") as shop:
+        wait_for(lambda: shop.text().count("Error processing exchange") >= 3, shop.tell, PATIENCE_S, 0.2)
+        assert "this JVM cannot lead" not in shop.text()
+
+
 # ---- the few lines of the manual ----
 
 def test_the_manual_shows_the_log(tmp_path: pathlib.Path) -> None:
@@ -175,9 +196,28 @@ def test_the_manual_shows_the_log(tmp_path: pathlib.Path) -> None:
         assert_shown("docs/camel.md", "leader", shop.text())
 
 
-def block_of_manual(language: str) -> str:
+def block_of_manual(language: str, words: str = "waitTurn") -> str:
     blocks = re.findall(rf"(?ms)^```{language}\n(.*?)^```", (REPOSITORY / "docs/camel.md").read_text())
-    return next(block for block in blocks if "waitTurn" in block)
+    return next(block for block in blocks if words in block)
+
+
+def test_the_probes_without_http_notice_a_frozen_jvm(tmp_path: pathlib.Path) -> None:
+    alive = str(tmp_path / "alive")
+    route = block_of_manual("java", "timer:alive").replace("/tmp/alive", alive)
+    probes = re.findall(r"(?m)^- '(.*)'$", block_of_manual("yaml", "--liveness-probe").replace("/tmp/alive", alive))
+    (tmp_path / "Alive.java").write_text("package example;\nimport java.nio.file.*;\n"
+                                         f"public class Alive extends org.apache.camel.builder.RouteBuilder {{ public void configure() {{ {route} }} }}\n")
+    classes = f"{camel_shop.built()}/shop.jar:{tmp_path}"
+    subprocess.run([*JAVAC, "-cp", classes, "-d", tmp_path, tmp_path / "Alive.java"], check=True)
+
+    with DevServer(LEASEHOLD, kubeconfig=tmp_path / "kubeconfig") as server:
+        port = free_port()
+        options = (*flags(server, port), *probes, "--revision=1", "--healthy-after=1s", "--drain-timeout=1s", "--lease-duration=10m")
+        with contextlib.closing(Shop("shop", tmp_path, (LEASEHOLD, "run", "shop", *options, "--"), ["-cp", classes, "example.Shop"])) as shop:
+            await_announcement(port)  # with --revision, also the proof, for which both probes must pass
+            os.kill(wait_for(shop.work, shop.tell, PATIENCE_S, 0.2)[-1].pid, signal.SIGSTOP)
+            assert shop.wait(PATIENCE_S) != 0
+            assert "liveness probe" in shop.text()
 
 
 def java_program(folder: pathlib.Path) -> list[object]:

@@ -9,7 +9,7 @@ import org.apache.camel.impl.cluster.ClusteredRoutePolicy;
 
 /**
  * More routes for examples/camel, in two groups. Each appends lines "TIME PID TOKEN ROUTE" to the file STAMPS while it runs.
- * TIME is CLOCK_BOOTTIME, which is BOOT_OFFSET_NS ahead of Java's clock.
+ * TIME is CLOCK_BOOTTIME, which is BOOT_OFFSET_NS ahead of Java's clock. FURTHER_ROUTE is the endpoint of a route whose exchanges fail.
  */
 public final class Stamping extends RouteBuilder {
     private static final String TIMER = "?delay=0&period=20";
@@ -20,6 +20,9 @@ public final class Stamping extends RouteBuilder {
     public void configure() throws Exception {
         from("master:lockOnMails:timer:master" + TIMER).process(exchange -> stamp("master"));
         from("timer:policy" + TIMER).routePolicy(ClusteredRoutePolicy.forNamespace("orders")).process(exchange -> stamp("policy"));
+        if (System.getenv("FURTHER_ROUTE") != null) {
+            from(System.getenv("FURTHER_ROUTE")).throwException(new IOException("an exchange fails"));
+        }
     }
 
     private void stamp(String route) throws IOException {

@@ -8,8 +8,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 
+import org.apache.camel.Exchange;
+import org.apache.camel.Route;
+import org.apache.camel.cluster.CamelClusterEventListener;
 import org.apache.camel.cluster.CamelClusterMember;
 import org.apache.camel.cluster.CamelClusterView;
+import org.apache.camel.spi.ExceptionHandler;
+import org.apache.camel.support.DefaultConsumer;
 import org.apache.camel.support.cluster.AbstractCamelClusterService;
 import org.apache.camel.support.cluster.AbstractCamelClusterView;
 import org.slf4j.Logger;
@@ -68,9 +73,22 @@ public final class LeaseholdClusterService extends AbstractCamelClusterService<C
                 views.forEach(View::notifyListeners);
             }
         } catch (IOException | InterruptedException | RuntimeException | Error failure) {
-            // Otherwise this Pod would hold the lock, and do no work.
-            LOG.error("Exiting, because this JVM cannot lead", failure);
-            System.exit(1);
+            exit(failure);
+        }
+    }
+
+    /** Otherwise this Pod would hold the lock, and do no work. It exits in a new thread, because Camel's shutdown waits for Camel's threads. */
+    private static void exit(Throwable failure) {
+        LOG.error("Exiting, because this JVM cannot lead", failure);
+        new Thread(() -> System.exit(1), "leasehold-exit").start();
+    }
+
+    /** The handler of a {@code master:} consumer gets only failures to start the consumer that it wraps. That one has a handler of its own. */
+    private void watchMasterConsumers() {
+        for (Route route : getCamelContext().getRoutes()) {
+            if (route.getEndpoint().getEndpointUri().startsWith("master:") && route.getConsumer() instanceof DefaultConsumer consumer) {
+                consumer.setExceptionHandler(new ExitOnFailure());
+            }
         }
     }
 
@@ -108,6 +126,23 @@ public final class LeaseholdClusterService extends AbstractCamelClusterService<C
         LOG.info("Leading with fencing token {}", token);
     }
 
+    private static final class ExitOnFailure implements ExceptionHandler {
+        @Override
+        public void handleException(Throwable failure) {
+            exit(failure);
+        }
+
+        @Override
+        public void handleException(String message, Throwable failure) {
+            exit(new IllegalStateException(message, failure));
+        }
+
+        @Override
+        public void handleException(String message, Exchange exchange, Throwable failure) {
+            handleException(message, failure);
+        }
+    }
+
     private static final class Self implements CamelClusterMember {
         @Override
         public String getId() {
@@ -133,6 +168,13 @@ public final class LeaseholdClusterService extends AbstractCamelClusterService<C
 
         void notifyListeners() {
             fireLeadershipChangedEvent(self);
+        }
+
+        /** Each {@code master:} consumer calls this when its route starts, which can be long after the start of Camel. */
+        @Override
+        public void addEventListener(CamelClusterEventListener listener) {
+            watchMasterConsumers();
+            super.addEventListener(listener);
         }
 
         @Override
