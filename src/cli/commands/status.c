@@ -303,7 +303,8 @@ static void explain_rollout(const struct arguments *a, const struct list_row *ro
     bool is_deployment = strstr(leader, revision);
     const char *label = is_deployment ? "pod-template-hash" : "controller-revision-hash";
     size_t length = workload_length(leader, is_deployment);
-    bool is_label = revision[0] && (is_deployment || (strncmp(revision, leader, length) == 0 && revision[length] == '-'));
+    const char *name = is_deployment ? leader : revision; /* WORKLOAD-HASH, unless the user has chosen another kind of revision */
+    bool is_label = revision[0] && strncmp(name, leader, length) == 0 && name[length] == '-';
     char selector[SETTING_SELECTOR_MAX], path[POD_PATH_MAX], message[MESSAGE_MAX];
     struct patience p = patience_begin(ADDRESS_WAIT_NS, true);
     struct pod_list list = { .count = 0 };
@@ -317,7 +318,6 @@ static void explain_rollout(const struct arguments *a, const struct list_row *ro
         api_answer_clear(&answer);
         api_close(api);
     }
-
     bool has_named_log = explain_trials(row, list.json && !list.next[0] ? &list : NULL, label);
     for (size_t i = 0; is_in_detail && !has_named_log && i < list.count; i++) {
         struct pod pod;
