@@ -168,9 +168,8 @@ static void the_manual_has_the_same_figures(void **state)
         assert_int_equal(run.crash_ns, library.crash_ns); /* the table has one figure for both */
 
         char row[160];
-        snprintf(row, sizeof row, "| %s | %.1f s (%.1f s) | %.1f s (%.1f s) | %.0f s | %.2g (%.2g) |\n", leases[i],
-                 (double)run.harmless_ns / 1e9, (double)library.harmless_ns / 1e9, (double)run.fatal_ns / 1e9,
-                 (double)library.fatal_ns / 1e9, (double)run.crash_ns / 1e9, run.renewals, library.renewals);
+        snprintf(row, sizeof row, "| %s | %.1f s (%.1f s) | %.0f s | %.2g (%.2g) |\n", leases[i], (double)run.harmless_ns / 1e9,
+                 (double)library.harmless_ns / 1e9, (double)run.crash_ns / 1e9, run.renewals, library.renewals);
         if (!strstr(page, row))
             fail_msg("docs/operating.md needs this row: %s", row);
     }
