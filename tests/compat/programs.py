@@ -20,6 +20,7 @@ from collections.abc import Callable
 
 from support.overlap import Stamps, overlap
 from support.process import wait_for
+from support.version import VERSION
 from world import PATIENCE_S, Version, versions, world
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -57,7 +58,9 @@ class Programs:
         program = self.make("linked", "leasehold", self.old.source / "tests/consumer/consumer.c")
         libraries = subprocess.run(["ldd", program], env={**os.environ, "LD_LIBRARY_PATH": str(self.new.libraries)}, capture_output=True, text=True).stdout
         assert str(self.new.libraries) in libraries, libraries
-        assert self.run(self.new, program).returncode == 0
+        # Its exit status says whether header and library are of one release. It prints the version of the library, and an error.
+        number, error = self.run(self.new, program).stdout.split(" ", 1)
+        assert ".".join(map(str, int(number, 16).to_bytes(3, "big"))) == VERSION and "/nowhere/at/all" in error, (number, error)
 
     def test_double(self, name: str) -> None:
         result = self.run(self.new, self.make(name, "leasehold-testing", *(self.old.source / source for source in DOUBLES[name])))

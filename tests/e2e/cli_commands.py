@@ -141,7 +141,7 @@ class Commands(World):
         result = self.leasehold("status", "g")
         self.assertEqual(result.returncode, 4, result.stderr)
         self.assertIn("lease/g", result.stderr)
-        self.assertIn("`leasehold status` lists", result.stderr)
+        self.assertIn("`leasehold status -A` lists", result.stderr)
         _, events = self.candidate("g", "a")
         started = wait_for(lambda: self.saw(events, "started_leading"), "a to lead")
         result = self.leasehold("status", "g", "-o", "json")
