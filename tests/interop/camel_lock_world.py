@@ -140,10 +140,14 @@ class Versions(Witness):
             self.seen.append((boot_ns(), time.time(), lock))
 
     def takeovers(self, group):
-        """Each change of the holder: (record before, holder after, wall seconds, boot_ns); a released record has no holder."""
-        found, before = [], None
+        """Each change of the holder: (record before, holder after, wall seconds, boot_ns); a released record has no holder.
+
+        Two writes of ours within a second put the timestamp ahead of the clock. That lease counts from when the record was first seen."""
+        found, before, first_seen = [], None, {}
         for at, wall, lock in list(self.seen):
             record = record_of(lock, group)
+            if record.renewed is not None:
+                record = record._replace(renewed=min(record.renewed, first_seen.setdefault(record, wall)))
             if before and before.holder and record.holder and record.holder != before.holder:
                 found.append((before, record.holder, wall, at))
             before = record
