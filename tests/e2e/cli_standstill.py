@@ -48,7 +48,8 @@ class Standstill(Workers):
         self.outage()
         self.set_clock(16)
         wait_for(lambda: "the worker was ended" in self.log.read_text(), "the end of the worker")
-        self.assertRegex(self.log.read_text(), "(?s)probably paused.*killed the worker")
+        self.assertIn("killed the worker", self.log.read_text())
+        wait_for(lambda: "probably paused" in self.log.read_text(), "the cause")  # the elector logs it after it has ordered the kill
         self.request("DELETE", "/leasehold/faults")
         self.assertNotEqual(self.works("a", self.stamps("a")[-1][0])[1], worker)
 
