@@ -4,7 +4,7 @@ leasehold_module(cli
   common/http.c common/list.c common/member_line.c common/repeats.c common/results.c common/session.c common/slots.c common/status_file.c
   common/document.c common/log.c common/table.c common/text.c common/waiting.c
   commands/candidate.c commands/completion.c commands/completion_words.c commands/dev.c commands/install.c commands/members.c
-  commands/resign.c commands/status.c commands/wait.c commands/wait_turn.c commands/watch.c
+  commands/resign.c commands/status.c commands/status_hints.c commands/wait.c commands/wait_turn.c commands/watch.c
   run/config.c run/elector.c run/environment.c run/flags.c run/lease_set.c run/log.c run/loop.c run/once_every.c
   run/once_every_log.c run/outage.c run/outputs.c run/run.c run/standstill.c run/vital_attempt.c run/vital_spec.c run/vitals.c run/vitals_runner.c
   doctor/doctor.c doctor/files.c doctor/gather.c doctor/judge.c doctor/lock.c doctor/run.c

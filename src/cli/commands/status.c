@@ -3,10 +3,9 @@
 #include <jansson.h>
 #include <string.h>
 
-#include "base/command_text.h"
 #include "base/time.h"
 #include "cli/commands/commands.h"
-#include "cli/common/api.h"
+#include "cli/commands/status_hints.h"
 #include "cli/common/events.h"
 #include "cli/common/list.h"
 #include "cli/common/slots.h"
@@ -19,7 +18,6 @@
 #include "service/lock.h"
 #include "service/features/once_every_rule.h"
 #include "wire/object.h"
-#include "wire/pod.h"
 #include "base/time_text.h"
 
 enum { FLAG_OBSERVE, FLAG_ALL, FLAG_SLOTS, FLAG_WATCH, FLAG_TIMEOUT, FLAGS };
@@ -63,19 +61,6 @@ static json_t *pack_last_run(const struct list_row *row)
                      "last_run_status", once_every_is_complete(run->result) ? json_integer(run->status) : json_null());
 }
 
-/* Returns "" if there is no leader, or it has no revision. */
-static const char *leading_revision(const struct list_row *row)
-{
-    return list_row_is_valid(row) && row->holder > ROLLOUT_WITHOUT_REVISION ? row->revisions.revision : "";
-}
-
-static const char *trial_state(const struct list_row *row, const struct revision *tried)
-{
-    if (strcmp(leading_revision(row), tried->name) != 0)
-        return "failed";
-    return row->holder == ROLLOUT_OVERDUE ? "overdue" : "running";
-}
-
 static json_t *pack_revisions(const struct list_row *row)
 {
     json_t *proven = json_array(), *trials = json_array();
@@ -83,9 +68,10 @@ static json_t *pack_revisions(const struct list_row *row)
         json_array_append_new(proven, json_string(row->revisions.proven.items[i].name));
     for (size_t i = 0; i < row->revisions.tried.count; i++) {
         const struct revision *r = &row->revisions.tried.items[i];
-        json_array_append_new(trials, json_pack("{s:s, s:i, s:s}", "revision", r->name, "count", r->trials, "state", trial_state(row, r)));
+        json_array_append_new(trials,
+                              json_pack("{s:s, s:i, s:s}", "revision", r->name, "count", r->trials, "state", list_row_trial_state(row, r)));
     }
-    return json_pack("{s:o, s:o, s:o}", "revision", object_text_or_null(leading_revision(row)), "proven_revisions", proven, "trials",
+    return json_pack("{s:o, s:o, s:o}", "revision", object_text_or_null(list_row_revision(row)), "proven_revisions", proven, "trials",
                      trials);
 }
 
@@ -203,134 +189,6 @@ static void print_names(const struct list_row *rows, size_t count, bool of_leade
     }
 }
 
-/* With --outlive, a leader that does not renew may still work. */
-static void explain_silence(const struct list_row *row)
-{
-    const struct leasehold_record *r = &row->record;
-    int64_t silent_us = now_wall_us() - r->renewed_us;
-    char silent[SETTING_DURATION_MAX], until[TIME_TEXT_MICRO_SIZE], heirs[LIST_HEIRS_MAX];
-    bool has_heirs = row->heir_lease_ns && !row->waiting.is_withdrawn;
-    if (!has_heirs || !list_row_is_valid(row) || silent_us < row->heir_lease_ns / 1000)
-        return;
-    setting_duration_text(silent_us / 1000000 * 1000000000, silent);
-    time_text_format(r->renewed_us + (int64_t)r->lease_duration_ns / 1000, until);
-    list_heirs_text(row->heirs, heirs);
-    cli_log("status", "no renewal of %s for %s; the work of %s may go on until %.8s UTC by promises of %s", row->group, silent, r->holder,
-            until + sizeof "2026-12-24", heirs);
-}
-
-static void explain_wait(const struct list_row *row, const leasehold_options *o)
-{
-    char why[MESSAGE_MAX], command[MESSAGE_MAX];
-    struct long_wait_lock lock = { .group = row->group,
-                                   .namespace_ = row->namespace_,
-                                   .name = row->name,
-                                   .record = &row->waiting.record,
-                                   .lease_ns = options_number(o, SETTING_LEASE_DURATION),
-                                   .server = o };
-    if (!waiting_explain(&row->waiting, o, now_wall_us(), why))
-        return;
-    long_wait_command(&lock, command);
-    cli_log("status", "%s: %s", row->group, why);
-    cli_log("status", "if the last leader is dead, run `%s`", command);
-}
-
-static void suggest_transfer(const struct list_row *row, const char *condition)
-{
-    char words[MESSAGE_MAX] = "";
-    command_text_add(words, "transfer ", row->group);
-    command_text_add(words, " --to POD -n ", row->namespace_);
-    command_text_add(words, " --lock ", dialect_find(row->lock)->shared ? row->lock : "");
-    command_text_add(words, " --lock-name ", strcmp(row->name, row->group) != 0 ? row->name : "");
-    cli_log("status", "%sroll back, or for another trial delete such a Pod or run `%s %s`", condition, program_name, words);
-}
-
-/* Writes the arguments of `kubectl logs` that show a trial, or nothing if its Pods are gone. A worker that exits causes a restart. */
-static void find_trial_log(const struct pod_list *pods, const char *label, const char *revision, char ret[MESSAGE_MAX])
-{
-    for (size_t i = 0; i < pods->count; i++) {
-        const json_t *pod = pod_list_item(pods, i), *metadata = json_object_get(pod, "metadata");
-        const json_t *containers = json_object_get(json_object_get(pod, "status"), "containerStatuses");
-        const char *value = object_text(json_object_get(json_object_get(metadata, "labels"), label));
-        if (!value || strcmp(value, revision) != 0 || json_object_get(metadata, "deletionTimestamp"))
-            continue;
-        if (!ret[0])
-            snprintf(ret, MESSAGE_MAX, "-l %s=%s --all-containers --prefix --tail=-1", label, revision);
-        for (size_t k = 0; k < json_array_size(containers); k++)
-            if (json_integer_value(json_object_get(json_array_get(containers, k), "restartCount")) > 0)
-                snprintf(ret, MESSAGE_MAX, "%s -c %s --previous", json_string_value(json_object_get(metadata, "name")),
-                         json_string_value(json_object_get(json_array_get(containers, k), "name")));
-    }
-}
-
-/* `pods` are those of other revisions than the leader's; NULL: not known. Returns true if it has named the log of a trial. */
-static bool explain_trials(const struct list_row *row, const struct pod_list *pods, const char *label)
-{
-    bool has_named_log = false;
-    for (size_t i = 0; i < row->revisions.tried.count; i++) {
-        const struct revision *r = &row->revisions.tried.items[i];
-        const char *state = trial_state(row, r);
-        char log[MESSAGE_MAX] = "";
-        bool has_failed = strcmp(state, "failed") == 0;
-        if (pods)
-            find_trial_log(pods, label, r->name, log);
-        if (has_failed && pods && !log[0])
-            continue;
-        cli_log("status", "%s: Pods of revision %s are unready, since %s (trial %d: %s)", row->group, r->name,
-                has_failed ? "its worker has not been healthy" : "its worker leads on trial and is not healthy yet", r->trials, state);
-        if (log[0])
-            cli_log("status", "`kubectl logs %s -n %s` says why", log, row->namespace_);
-        if (strcmp(state, "running") != 0)
-            suggest_transfer(row, has_failed && !pods ? "ignore this if these Pods are gone; otherwise " : "");
-        has_named_log = has_named_log || log[0];
-    }
-    return has_named_log;
-}
-
-/* Returns the length of the workload's name. To name a Pod, a Deployment appends -HASH-RANDOM, and a StatefulSet -ORDINAL. */
-static size_t workload_length(const char *pod, bool is_deployment)
-{
-    size_t length = strlen(pod);
-    for (int dashes = is_deployment ? 2 : 1; dashes > 0 && length > 0;)
-        dashes -= pod[--length] == '-';
-    return length;
-}
-
-/* The lock shows neither which Pods remain, nor a rollout that waits before its trial. These are only hints, so all errors are ignored. */
-static void explain_rollout(const struct arguments *a, const struct list_row *row, bool is_in_detail)
-{
-    const char *leader = row->record.holder, *revision = leading_revision(row);
-    bool is_deployment = strstr(leader, revision);
-    const char *label = is_deployment ? "pod-template-hash" : "controller-revision-hash";
-    size_t length = workload_length(leader, is_deployment);
-    const char *name = is_deployment ? leader : revision; /* WORKLOAD-HASH, unless the user has chosen another kind of revision */
-    bool is_label = revision[0] && strncmp(name, leader, length) == 0 && name[length] == '-';
-    char selector[SETTING_SELECTOR_MAX], path[POD_PATH_MAX], message[MESSAGE_MAX];
-    struct patience p = patience_begin(ADDRESS_WAIT_NS, true);
-    struct pod_list list = { .count = 0 };
-    struct api *api;
-    snprintf(selector, sizeof selector, "%s,%s!=%s", label, label, revision);
-    bool needs_pods = is_label && (is_in_detail || row->revisions.tried.count > 0);
-    if (needs_pods && pod_list_path(row->namespace_, selector, "", path, sizeof path) >= 0 && api_open(a, &p, &api, message) >= 0) {
-        struct api_answer answer;
-        api_request(api, "GET", path, NULL, NULL, ADDRESS_WAIT_NS, &answer);
-        pod_list_parse(answer.body, answer.size, &list);
-        api_answer_clear(&answer);
-        api_close(api);
-    }
-    bool has_named_log = explain_trials(row, list.json && !list.next[0] ? &list : NULL, label);
-    for (size_t i = 0; is_in_detail && !has_named_log && i < list.count; i++) {
-        struct pod pod;
-        bool waits = pod_read(pod_list_item(&list, i), &pod) == 0 && !pod.ready && !pod.terminating;
-        if (waits && workload_length(pod.name, is_deployment) == length && strncmp(pod.name, leader, length) == 0) {
-            cli_log("status", "%s: Pod %s of another revision is not ready; `kubectl %s %s -n %s` says why", row->group, pod.name,
-                    pod.phase == MEMBER_RUNNING ? "logs --all-containers" : "describe pod", pod.name, row->namespace_);
-            break;
-        }
-    }
-    pod_list_clear(&list);
-}
-
 static int print_rows(const struct arguments *a, const struct list_row *rows, size_t count)
 {
     int result = 0;
@@ -343,11 +201,8 @@ static int print_rows(const struct arguments *a, const struct list_row *rows, si
     else
         for (size_t i = 0; i < count && result == 0; i++)
             result = print_object(&rows[i], a->yaml);
-    for (size_t i = 0; i < count; i++) {
-        explain_silence(&rows[i]);
-        explain_wait(&rows[i], a->options);
-        explain_rollout(a, &rows[i], i == 0 && is_table && (count == 1 || a->operands_count > 0));
-    }
+    for (size_t i = 0; i < count; i++)
+        status_hints_print(a, &rows[i], i == 0 && is_table && (count == 1 || a->operands_count > 0));
     if (result < 0)
         cli_log("status", "out of memory");
     return result < 0 ? EXIT_FAILED : EXIT_OK;
@@ -446,7 +301,7 @@ static int await_record(struct session *s, leasehold_group *g, const struct argu
     if (!first.size)
         return session_complain_of_time(s);
     row->observed = false;
-    if (!row->heir_lease_ns) /* otherwise explain_silence() says more */
+    if (!row->heir_lease_ns) /* otherwise status_hints_print() says more */
         cli_log("status", "saw neither a renewal nor the end of the lease within --timeout; the validity comes from the timestamp");
     return EXIT_OK;
 }

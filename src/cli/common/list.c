@@ -336,6 +336,18 @@ bool list_row_is_valid(const struct list_row *row)
     return r->renewed_us != 0 && now_wall_us() - r->renewed_us < lease_ns / 1000;
 }
 
+const char *list_row_revision(const struct list_row *row)
+{
+    return list_row_is_valid(row) && row->holder > ROLLOUT_WITHOUT_REVISION ? row->revisions.revision : "";
+}
+
+const char *list_row_trial_state(const struct list_row *row, const struct revision *tried)
+{
+    if (strcmp(list_row_revision(row), tried->name) != 0)
+        return "failed";
+    return row->holder == ROLLOUT_OVERDUE ? "overdue" : "running";
+}
+
 int64_t list_assumed_lease_ns(const struct arguments *a)
 {
     int64_t foreign = options_foreign_lease(a->options);

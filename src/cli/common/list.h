@@ -45,6 +45,10 @@ void list_heirs_text(const json_t *heirs, char ret[LIST_HEIRS_MAX]);
 /* True if the holder leads. If the lock was observed, that is known. Else it is judged by the stamp in the record and this machine's wall
  * clock, which may differ from the clock of the holder. Without a stamp the answer is no. */
 bool list_row_is_valid(const struct list_row *row);
+/* Returns the leader's revision, or "" if there is no leader, or it has none. */
+const char *list_row_revision(const struct list_row *row);
+/* Returns "running", "overdue" or "failed". */
+const char *list_row_trial_state(const struct list_row *row, const struct revision *tried);
 /* Returns how long to wait for a holder whose record has no lease duration. */
 int64_t list_assumed_lease_ns(const struct arguments *a);
 

@@ -1,0 +1,168 @@
+#include "cli/commands/status_hints.h"
+
+#include <string.h>
+
+#include "base/command_text.h"
+#include "base/time.h"
+#include "base/time_text.h"
+#include "cli/common/api.h"
+#include "cli/common/log.h"
+#include "cli/common/text.h"
+#include "service/features/long_wait.h"
+#include "wire/object.h"
+#include "wire/pod.h"
+
+#define PODS_WAIT_NS (2 * NS_PER_S)
+
+/* With --outlive, a leader that does not renew may still work. */
+static void explain_silence(const struct list_row *row)
+{
+    const struct leasehold_record *r = &row->record;
+    int64_t silent_us = now_wall_us() - r->renewed_us;
+    char silent[SETTING_DURATION_MAX], until[TIME_TEXT_MICRO_SIZE], heirs[LIST_HEIRS_MAX];
+    bool has_heirs = row->heir_lease_ns && !row->waiting.is_withdrawn;
+    if (!has_heirs || !list_row_is_valid(row) || silent_us < row->heir_lease_ns / 1000)
+        return;
+    setting_duration_text(silent_us / 1000000 * 1000000000, silent);
+    time_text_format(r->renewed_us + (int64_t)r->lease_duration_ns / 1000, until);
+    list_heirs_text(row->heirs, heirs);
+    cli_log("status", "no renewal of %s for %s; the work of %s may go on until %.8s UTC by promises of %s", row->group, silent, r->holder,
+            until + sizeof "2026-12-24", heirs);
+}
+
+static void explain_wait(const struct list_row *row, const leasehold_options *o)
+{
+    char why[MESSAGE_MAX], command[MESSAGE_MAX];
+    struct long_wait_lock lock = { .group = row->group,
+                                   .namespace_ = row->namespace_,
+                                   .name = row->name,
+                                   .record = &row->waiting.record,
+                                   .lease_ns = options_number(o, SETTING_LEASE_DURATION),
+                                   .server = o };
+    if (!waiting_explain(&row->waiting, o, now_wall_us(), why))
+        return;
+    long_wait_command(&lock, command);
+    cli_log("status", "%s: %s", row->group, why);
+    cli_log("status", "if the last leader is dead, run `%s`", command);
+}
+
+static void suggest_transfer(const struct list_row *row, const char *condition)
+{
+    char words[MESSAGE_MAX] = "";
+    command_text_add(words, "transfer ", row->group);
+    command_text_add(words, " --to POD -n ", row->namespace_);
+    command_text_add(words, " --lock ", dialect_find(row->lock)->shared ? row->lock : "");
+    command_text_add(words, " --lock-name ", strcmp(row->name, row->group) != 0 ? row->name : "");
+    cli_log("status", "%sroll back, or for another trial delete such a Pod or run `%s %s`", condition, program_name, words);
+}
+
+/* Writes the arguments of `kubectl logs` that show a trial, or nothing if its Pods are gone. A worker that exits causes a restart. */
+static void find_trial_log(const struct pod_list *pods, const char *label, const char *revision, char ret[MESSAGE_MAX])
+{
+    for (size_t i = 0; i < pods->count; i++) {
+        const json_t *pod = pod_list_item(pods, i), *metadata = json_object_get(pod, "metadata");
+        const json_t *containers = json_object_get(json_object_get(pod, "status"), "containerStatuses");
+        const char *value = object_text(json_object_get(json_object_get(metadata, "labels"), label));
+        if (!value || strcmp(value, revision) != 0 || json_object_get(metadata, "deletionTimestamp"))
+            continue;
+        if (!ret[0])
+            snprintf(ret, MESSAGE_MAX, "-l %s=%s --all-containers --prefix --tail=-1", label, revision);
+        for (size_t k = 0; k < json_array_size(containers); k++)
+            if (json_integer_value(json_object_get(json_array_get(containers, k), "restartCount")) > 0)
+                snprintf(ret, MESSAGE_MAX, "%s -c %s --previous", json_string_value(json_object_get(metadata, "name")),
+                         json_string_value(json_object_get(json_array_get(containers, k), "name")));
+    }
+}
+
+/* `pods` are those of other revisions than the leader's; NULL: not known. Returns true if it has named the log of a trial. */
+static bool explain_trials(const struct list_row *row, const struct pod_list *pods, const char *label)
+{
+    bool has_named_log = false;
+    for (size_t i = 0; i < row->revisions.tried.count; i++) {
+        const struct revision *r = &row->revisions.tried.items[i];
+        const char *state = list_row_trial_state(row, r);
+        char log[MESSAGE_MAX] = "";
+        bool has_failed = strcmp(state, "failed") == 0;
+        if (pods)
+            find_trial_log(pods, label, r->name, log);
+        if (has_failed && pods && !log[0])
+            continue;
+        cli_log("status", "%s: Pods of revision %s are unready, since %s (trial %d: %s)", row->group, r->name,
+                has_failed ? "its worker has not been healthy" : "its worker leads on trial and is not healthy yet", r->trials, state);
+        if (log[0])
+            cli_log("status", "`kubectl logs %s -n %s` says why", log, row->namespace_);
+        if (strcmp(state, "running") != 0)
+            suggest_transfer(row, has_failed && !pods ? "ignore this if these Pods are gone; otherwise " : "");
+        has_named_log = has_named_log || log[0];
+    }
+    return has_named_log;
+}
+
+/* Returns the length of the workload's name. To name a Pod, a Deployment appends -HASH-RANDOM, and a StatefulSet -ORDINAL. */
+static size_t workload_length(const char *pod, bool is_deployment)
+{
+    size_t length = strlen(pod);
+    for (int dashes = is_deployment ? 2 : 1; dashes > 0 && length > 0;)
+        dashes -= pod[--length] == '-';
+    return length;
+}
+
+/* Lists the Pods that have `label` with another value than the leader's revision. After an error, *ret stays empty. */
+static void list_other_pods(const struct arguments *a, const struct list_row *row, const char *label, struct pod_list *ret)
+{
+    char selector[SETTING_SELECTOR_MAX], path[POD_PATH_MAX], message[MESSAGE_MAX];
+    struct patience p = patience_begin(PODS_WAIT_NS, true);
+    struct api *api;
+    struct api_answer answer;
+    snprintf(selector, sizeof selector, "%s,%s!=%s", label, label, list_row_revision(row));
+    if (pod_list_path(row->namespace_, selector, "", path, sizeof path) < 0 || api_open(a, &p, &api, message) < 0)
+        return;
+
+    api_request(api, "GET", path, NULL, NULL, PODS_WAIT_NS, &answer);
+    pod_list_parse(answer.body, answer.size, ret);
+    api_answer_clear(&answer);
+    api_close(api);
+}
+
+/* Names the first of `pods` that belongs to the leader's workload and is not ready. */
+static void explain_unready_pod(const struct list_row *row, const struct pod_list *pods, bool is_deployment)
+{
+    size_t length = workload_length(row->record.holder, is_deployment);
+    for (size_t i = 0; i < pods->count; i++) {
+        struct pod pod;
+        bool waits = pod_read(pod_list_item(pods, i), &pod) == 0 && !pod.ready && !pod.terminating;
+        if (waits && workload_length(pod.name, is_deployment) == length && strncmp(pod.name, row->record.holder, length) == 0) {
+            cli_log("status", "%s: Pod %s of another revision is not ready; `kubectl %s %s -n %s` says why", row->group, pod.name,
+                    pod.phase == MEMBER_RUNNING ? "logs --all-containers" : "describe pod", pod.name, row->namespace_);
+            return;
+        }
+    }
+}
+
+/* The lock shows neither which Pods remain, nor a rollout that waits before its trial. These are only hints, so all errors are ignored. */
+static void explain_rollout(const struct arguments *a, const struct list_row *row, bool is_in_detail)
+{
+    const char *leader = row->record.holder, *revision = list_row_revision(row);
+    bool is_deployment = strstr(leader, revision);
+    const char *label = is_deployment ? "pod-template-hash" : "controller-revision-hash";
+    size_t length = workload_length(leader, is_deployment);
+    const char *name = is_deployment ? leader : revision; /* WORKLOAD-HASH, unless the user has chosen another kind of revision */
+    bool is_label = revision[0] && strncmp(name, leader, length) == 0 && name[length] == '-';
+
+    struct pod_list pods = { .count = 0 };
+    if (is_label && (is_in_detail || row->revisions.tried.count > 0))
+        list_other_pods(a, row, label, &pods);
+
+    bool is_complete = pods.json && !pods.next[0];
+    bool has_named_log = explain_trials(row, is_complete ? &pods : NULL, label);
+    if (is_in_detail && !has_named_log)
+        explain_unready_pod(row, &pods, is_deployment);
+    pod_list_clear(&pods);
+}
+
+void status_hints_print(const struct arguments *a, const struct list_row *row, bool is_in_detail)
+{
+    explain_silence(row);
+    explain_wait(row, a->options);
+    explain_rollout(a, row, is_in_detail);
+}
