@@ -65,6 +65,14 @@ static void complain_of_time(const struct lock_view *v, const char *warning)
         cli_log("wait", "timed out; the lock could not be read%s%s", semicolon, warning);
 }
 
+/* Reports a missing lock once: at *at_ns, or before the command ends. */
+static void hint_at_typo(const struct session *s, const leasehold_group *g, bool ends, int64_t *at_ns)
+{
+    bool has_reported = *at_ns == INT64_MAX;
+    if (!has_reported && (ends || now_ns() >= *at_ns))
+        *at_ns = session_report_no_lock(s, g) ? INT64_MAX : now_ns() + HINT_NS;
+}
+
 static int follow(struct session *s, const leasehold_group *g, const struct condition *c, int64_t until, struct event_output *out)
 {
     struct lock_view view = { .doubted = false };
@@ -72,13 +80,12 @@ static int follow(struct session *s, const leasehold_group *g, const struct cond
     int64_t hint_ns = now_ns() + HINT_NS;
     for (;;) {
         const leasehold_event *e = NULL;
-        int64_t again_ns = now_ns() + POLL_NS; /* a renewal causes no event, so check again after a pause */
-        int result = session_next(s, time_min(view.doubted ? again_ns : INT64_MAX, time_min(hint_ns, until)), &e);
+        int64_t again_ns = view.doubted ? now_ns() + POLL_NS : INT64_MAX; /* a renewal causes no event, so check again after a pause */
+        int result = session_next(s, time_min(again_ns, time_min(hint_ns, until)), &e);
+
         bool is_done = session_view(g, &view) && is_met(c, &view);
         bool is_late = result == 0 && now_ns() >= until;
-        bool ends = is_done || is_late || s->signalled;
-        if (hint_ns != INT64_MAX && (ends || now_ns() >= hint_ns))
-            hint_ns = session_report_no_lock(s, g) ? INT64_MAX : now_ns() + HINT_NS;
+        hint_at_typo(s, g, is_done || is_late || s->signalled, &hint_ns);
 
         if (is_done) {
             if (events_write_leader(out, leasehold_group_name(g), &view.record, view.leader) == 0)
