@@ -228,6 +228,8 @@ void doctor_judge_write(const struct doctor_write *w, struct doctor_report *r)
                 is_stored ? "" : ": ", is_stored ? "" : w->message);
     if (w->by_admission)
         doctor_advise(r, "change that quota or policy, or use another namespace (-n): no candidate can lead");
+    else if (w->status == 404)
+        doctor_advise(r, "check the name of the namespace (-n)");
     else if (!is_stored)
         doctor_advise(r, "a webhook that does not support dry runs can be the reason; `leasehold candidate` shows what a real write gets");
 }
@@ -252,6 +254,7 @@ void doctor_judge_lock(const struct doctor_lock *l, struct doctor_report *r)
     if (l->status == 404) {
         doctor_find(r, DOCTOR_OK, "lock", "there is no %s %s in namespace %s yet; the first candidate creates it", l->kind, l->name,
                     l->namespace_);
+        doctor_advise(r, "if candidates already run, they use another lock: `leasehold status -A` lists all locks");
         return;
     }
     if (l->status != 200) {

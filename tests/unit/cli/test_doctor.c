@@ -104,6 +104,10 @@ static void trial_write(void **state)
     doctor_judge_write(&w, &r);
     found(&r, DOCTOR_WARN, "rejects a trial write of Lease g: exceeded quota: q", "dry run");
     r.count = 0;
+    w.status = 404;
+    doctor_judge_write(&w, &r);
+    found(&r, DOCTOR_WARN, "rejects a trial write of Lease g", "name of the namespace");
+    r.count = 0;
     w.status = 403;
     w.by_admission = true;
     doctor_judge_write(&w, &r);
@@ -413,7 +417,7 @@ static void the_lock(void **state)
     found(&r, DOCTOR_WARN, "nobody leads g, and Lease g may have no room for it", "--lock-name");
     l.status = 404;
     doctor_judge_lock(&l, &r);
-    found(&r, DOCTOR_OK, "no Lease g in namespace n yet", "");
+    found(&r, DOCTOR_OK, "no Lease g in namespace n yet", "`leasehold status -A`");
     l.status = 403;
     doctor_judge_lock(&l, &r);
     found(&r, DOCTOR_FAIL, "answers 403", "permissions above");
