@@ -153,6 +153,25 @@ static void judge_spread(const struct doctor_lock *l, struct doctor_report *r)
     doctor_advise(r, HEIR_SPREAD_ADVICE);
 }
 
+/* `lease_ns` is that of the record. With outlive that is the long lease, and the mark has the leader's lease-duration. */
+static void judge_leader_settings(const struct doctor_lock *l, int64_t lease_ns, struct doctor_report *r)
+{
+    char lease[SETTING_DURATION_MAX];
+    if (!l->lease_ns || !record_has_marked_holder(&l->record))
+        return;
+
+    bool leader_outlives = l->record.mark.heir_lease_ms != 0;
+    int64_t short_ns = leader_outlives ? time_from_ms(l->record.mark.heir_lease_ms) : lease_ns;
+    bool has_our_lease = short_ns > l->lease_ns - NS_PER_S && short_ns < l->lease_ns + NS_PER_S; /* a record has whole seconds */
+    if (has_our_lease && (l->outlives || !leader_outlives))
+        return;
+
+    age_text(short_ns / 1000, lease);
+    doctor_find(r, DOCTOR_WARN, "settings", "the figures below are for doctor's own settings, but the leader has lease-duration %s%s",
+                lease, leader_outlives ? " and outlive" : "");
+    doctor_advise(r, "for the leader's figures, run `doctor` in its Pod, or give the same options");
+}
+
 static void judge_held(const struct doctor_lock *l, struct doctor_report *r)
 {
     const struct record *record = &l->record;
@@ -172,15 +191,7 @@ static void judge_held(const struct doctor_lock *l, struct doctor_report *r)
         return;
     }
     doctor_find(r, DOCTOR_OK, "lock", "%s leads with %s %s, renewed %s ago", record->holder, l->kind, l->name, age);
-
-    int64_t short_ns = record->mark.heir_lease_ms ? time_from_ms(record->mark.heir_lease_ms) : lease_ns;
-    bool has_our_lease = short_ns > l->lease_ns - NS_PER_S && short_ns < l->lease_ns + NS_PER_S; /* a record has whole seconds */
-    if (!l->lease_ns || !record_has_marked_holder(record) || (has_our_lease && (l->outlives || !record->mark.heir_lease_ms)))
-        return;
-    age_text(short_ns / 1000, age);
-    doctor_find(r, DOCTOR_WARN, "settings", "the figures below are for doctor's own settings, but the leader has lease-duration %s%s", age,
-                record->mark.heir_lease_ms ? " and outlive" : "");
-    doctor_advise(r, "for the leader's figures, run `doctor` in its Pod, or give the same options");
+    judge_leader_settings(l, lease_ns, r);
 }
 
 static void judge_free(const struct doctor_lock *l, struct doctor_report *r)
