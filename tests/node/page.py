@@ -13,6 +13,7 @@ from support.manual import assert_shown
 from support.process import wait_for
 
 PATIENCE_S = 300
+ONLY_READS = re.compile(r"kubectl (get|logs|exec|rollout status) |leasehold status ")
 
 
 def with_own_images(text: str) -> str:
@@ -66,7 +67,7 @@ class Page:
             self.play_fence(fence, output)
 
     def play_fence(self, fence: str, output: str | None) -> None:
-        """The cluster follows a command with a delay. So the last line is repeated until the output is as shown, or else until it succeeds."""
+        """The cluster follows a command with a delay. So a last line that only reads is repeated until the output is as shown, or it succeeds."""
         *lines, last = fence.replace("\\\n", " ").splitlines()
         printed, complaint = "", ""
         for line in lines:
@@ -87,4 +88,7 @@ class Page:
                 return False
             return True
 
-        wait_for(is_as_shown, lambda: f"`{last}`: {complaint}", PATIENCE_S, 2)
+        if ONLY_READS.match(last):
+            wait_for(is_as_shown, lambda: f"`{last}`: {complaint}", PATIENCE_S, 2)
+        elif not is_as_shown():
+            raise AssertionError(f"`{last}`: {complaint}")
