@@ -115,6 +115,13 @@ class Resign(World):
             self.assertEqual(self.beside(lock), before, "the offer is taken back, and nothing else")
             self.assertEqual([e().count("started_leading") + e().count("stop_work") for e in events.values() if "started_leading" in e()], [1])
 
+    @pytest.mark.timed
+    def test_a_name_in_kubectls_form_gets_a_hint(self):
+        self.three("lease", "g")
+        result = self.leasehold("transfer", "g", "--to", "pod/b", "--timeout", "2s")
+        self.assertEqual(result.returncode, 1)
+        self.assertIn("without 'pod/'", result.stderr)
+
     def test_who_leads_another_of_its_groups_declines(self):
         """--one-of: it would not take this one, so its leader is left alone."""
         for identity in "ab":

@@ -263,6 +263,8 @@ static int judge_silence(const struct client *c, const char *namespace_)
         return EXIT_OK;
     cli_log(c->command, "no candidate of %s has the name %s, and %s: %s was not asked to hand over", c->group, c->request.to,
             pod == POD_DOES_NOT ? "no Pod of that name is running" : "whether a Pod of that name is running cannot be read", c->holder);
+    if (strncmp(c->request.to, "pod/", 4) == 0) /* from `kubectl get pods -o name`; it is kept, since an identity may begin like this */
+        cli_log(c->command, "give the name of the Pod without 'pod/'");
     return EXIT_FAILED;
 }
 
