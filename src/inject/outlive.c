@@ -170,7 +170,7 @@ void inject_advise_outlive(struct inject *j, const struct inject_needs *needs)
     if (is_only_pod_replaced || tree_is(j->workload, "spec.strategy.type", "Recreate"))
         inject_warn(j, "this rollout ends the old Pod first, and no worker runs until the objects below exist; a new Lease costs "
                        "a lease duration more. For a running application, give --outlive only in the step with --replicas");
-    inject_next(j, "before you apply the output, run these commands once%s; they leave an object that exists as it is:",
+    inject_next(j, "before you apply the output, run these commands once%s; the error AlreadyExists is harmless:",
                 is_plain(tree_text(j->workload, "metadata.namespace")) ? "" : ", in the namespace of the Pods");
     add_commands(j, needs->locks);
 }

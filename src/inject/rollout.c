@@ -121,9 +121,10 @@ static void keep_replicas(struct inject *j)
 
     json_dumpb(j->patch, patch, sizeof patch - 1, JSON_COMPACT);
     if (json_object_size(j->patch) > 0)
-        inject_warn(
-            j, "only server-side apply can keep old fields: then give Helm 4 --server-side=false, or first run `kubectl patch %s -p '%s'`",
-            target_of(j, target), patch);
+        inject_warn(j,
+                    "ignore this with Helm 3 or plain kubectl apply; server-side apply would keep old fields: give Helm 4 "
+                    "--server-side=false, or first run `kubectl patch %s -p '%s'`",
+                    target_of(j, target), patch);
     TREE_EACH (volume, tree_get(j->pod, "volumes"))
         if (is_for_one_node(j, volume))
             inject_warn(j, "volume %s needs a new claim with ReadWriteMany before %s can have standbys", tree_text(volume, "name"),

@@ -128,8 +128,8 @@ static void explain(const struct rollout *r, const struct survey *s, char messag
         snprintf(why, size, "waiting for the end of the trial of revision %s", lock->note.revision);
         break;
     case ROLLOUT_OWN_REVISION_LEADS:
-        snprintf(why, size, "waiting until the worker of %.80s has been healthy for %s; to try it here instead, run `%.700s`", holder,
-                 healthy, transfer);
+        snprintf(why, size, "waiting until the worker of %.80s has been healthy for %s; only if this lasts, try it here: run `%.700s`",
+                 holder, healthy, transfer);
         break;
     case ROLLOUT_OWN_TRIAL_IS_OVERDUE:
         snprintf(why, size, "the worker of %.80s was not healthy in time; if it starts slowly, allow more time in a startup probe", holder);
