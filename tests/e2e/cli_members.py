@@ -152,6 +152,10 @@ class Members(World):
             self.end(processes[i])
             self.assertEqual(log.read_text().count("\n"), 1, line)
 
+    def test_status_suggests_only_places_that_it_has_not_searched(self):
+        self.assertIn("-A looks elsewhere", self.leasehold("status").stderr)
+        self.assertEqual(self.leasehold("status", "-A").stderr, "leasehold status: there are no locks in any namespace\n")
+
     @pytest.mark.timed
     def test_status_names_only_a_pod_that_exists(self):
         self.pod("reports-0")
