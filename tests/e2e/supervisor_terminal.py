@@ -255,7 +255,8 @@ def background_reader(build):
         job.terminal.see("Stopped", mark)
         until("P and CMD are stopped", lambda: state(top) == state(cat) == "T")
         mark = job.terminal.type("bg\n")
-        job.terminal.see("&\r\nshell$ ", mark)  # the shell names the job before it continues it
+        job.terminal.see("&\r\n", mark)  # the shell names the job before it continues it
+        job.terminal.see("shell$ ", job.terminal.output.index(b"&\r\n", mark))  # it may report the new stop before this prompt
         until("both are stopped again", lambda: state(top) == state(cat) == "T")
         job.terminal.type("fg\n")
         until("cat is in front", lambda: job.terminal.front() == cat and state(cat) == "S")
