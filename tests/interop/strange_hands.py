@@ -37,6 +37,17 @@ def patch(lock, change):
     world.server.kubectl("patch", lock.dialect, lock.name, "--type=merge", "-p", json.dumps(change))
 
 
+def replaced(manifest):
+    """False if a renewal came between kubectl's read of the version and its write."""
+    try:
+        world.server.kubectl("replace", "-f", "-", stdin=json.dumps(manifest))
+        return True
+    except RuntimeError as error:
+        if "(Conflict)" in str(error):
+            return False
+        raise
+
+
 def holder_of(lock, found):
     return found["spec"].get("holderIdentity") if lock.dialect == "lease" else found["data"].get(f"leader.pod.{lock.name}")
 
@@ -98,7 +109,7 @@ class Operator(Stage):
     def test_emptied(self):
         def empty(lock, found):
             bare = {"apiVersion": found["apiVersion"], "kind": found["kind"], "metadata": {"name": lock.name}}
-            world.server.kubectl("replace", "-f", "-", stdin=json.dumps(bare))
+            wait_for(lambda: replaced(bare), f"kubectl to replace {lock.name}", PATIENCE_S)
 
         self.strike(empty)
 
