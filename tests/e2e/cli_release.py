@@ -403,6 +403,16 @@ class Release(Workers):
             return True
         wait_for(gone, "the cgroup to be empty")
 
+    def test_the_releaser_ends_while_its_file_changes(self) -> None:
+        """Its second thread runs until the process exits, so it must not use what `main` frees. AddressSanitizer reports that."""
+        self.lock.touch()
+        for _ in range(10):
+            releaser = self.keep()
+            wait_for(lambda pid=releaser.pid: len(os.listdir(f"/proc/{pid}/task")) > 1, "the second thread")
+            releaser.terminate()
+            wait_for(lambda releaser=releaser: self.lock.touch() or releaser.poll() is not None or self.said(), "its end", every_s=0)
+            self.assertEqual((self.said(), releaser.poll()), ("", 0))
+
     def test_nothing_when_another_process_leads_since(self) -> None:
         for lock in LOCKS:
             self.die(self.leads("a", "--lock", lock))

@@ -38,7 +38,7 @@ static void *follow(void *user)
 
 int release_keep_running(struct release *r, const char *path)
 {
-    static struct follower f; /* the thread runs until the process exits */
+    static struct follower f; /* the thread runs until the process exits, so it outlives the options, too */
     char message[MESSAGE_MAX];
     pthread_t thread;
     int ends[2];
@@ -54,9 +54,9 @@ int release_keep_running(struct release *r, const char *path)
         return EXIT_FAILED;
     }
     r->wake_fd = ends[0];
-    f = (struct follower){ .command = r->command, .path = path, .fd = ends[1] };
-    if (thread_start(follow, &f, &thread) < 0) {
-        cli_log(r->command, "cannot start: %s", system_call_explain("clone3 or clone", errno, why));
+    f = (struct follower){ .command = r->command, .path = strdup(path), .fd = ends[1] };
+    if (!f.path || thread_start(follow, &f, &thread) < 0) {
+        cli_log(r->command, "cannot start: %s", f.path ? system_call_explain("clone3 or clone", errno, why) : "out of memory");
         return EXIT_FAILED;
     }
     for (int64_t last_ns = 0;;) {
