@@ -125,8 +125,10 @@ static int64_t limit_of(const struct lock *lock, const struct election *e, lease
     int64_t limit_ns = time_max(election_request_limit(e, now), election_settings_patience_ns(election_settings(e)));
     if (election_state(e) != ELECTION_CANDIDATE)
         return limit_ns;
-    return time_min(time_max(limit_ns << lock->timeouts / 2, 2 * election_round_trip_ns(e)),
-                    election_settings(e)->lease_duration_ns / 4 * 3);
+
+    const struct election_settings *s = election_settings(e);
+    int64_t longest_lease_ns = time_max(s->lease_duration_ns, s->outlive_ns ? s->slow_lease_ns : 0); /* see election/slow.c */
+    return time_min(time_max(limit_ns << lock->timeouts / 2, 2 * election_round_trip_ns(e)), longest_lease_ns / 4 * 3);
 }
 
 /* Sets the time limits of a request for this object (safety rule "time limits"). All groups of the object count, also those that take no

@@ -315,6 +315,15 @@ static void abandoning_cancels_everything(void **state)
     leasehold_group_unref(g);
 }
 
+/* Lets a standby's read time out, and returns the next one. */
+static struct call *read_after_timeout(struct script *w, struct call *get)
+{
+    script_fail(w, get, TRANSPORT_TIMED_OUT, "late");
+    for (int ms = 0; ms < 5000 && w->taken == w->count; ms += 10)
+        script_advance(w, 10);
+    return script_take(w, "GET", COLLECTION "/g");
+}
+
 /* A server whose answers take long must not end every request of a standby. A short read in between finds out whether only a connection
  * hangs. */
 static void a_standby_waits_longer_after_timeouts(void **state)
@@ -328,13 +337,35 @@ static void a_standby_waits_longer_after_timeouts(void **state)
     for (size_t i = 0; i < sizeof limits_ms / sizeof *limits_ms; i++) {
         assert_int_equal(get->request.limit_ns / 1000000, limits_ms[i]);
         assert_int_equal(get->request.useful_ns, 15000000000);
-        script_fail(w, get, TRANSPORT_TIMED_OUT, "late");
-        for (int ms = 0; ms < 5000 && w->taken == w->count; ms += 10)
-            script_advance(w, 10);
-        get = script_take(w, "GET", COLLECTION "/g");
+        get = read_after_timeout(w, get);
     }
     leasehold_group_unref(g);
     script_close(w);
+}
+
+static int64_t limit_after_many_timeouts_ms(const char *const options[])
+{
+    struct script *w = script_open_with(options);
+    leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
+    struct call *get = script_take(w, "GET", COLLECTION "/g");
+    script_take_watch(w, COLLECTION "?");
+    for (int i = 0; i < 7; i++)
+        get = read_after_timeout(w, get);
+
+    int64_t limit_ms = get->request.limit_ns / 1000000;
+    leasehold_group_unref(g);
+    script_close(w);
+    return limit_ms;
+}
+
+/* With heirs, a term can begin with a longer lease, so later answers are still useful. */
+static void a_short_lease_limits_the_wait_only_without_heirs(void **state)
+{
+    (void)state;
+    static const char *const alone[] = { "lease-duration", "5s", NULL };
+    static const char *const with_heirs[] = { "lease-duration", "5s", "outlive", "1m", "outlive-key-file", "/unused/here", NULL };
+    assert_int_equal(limit_after_many_timeouts_ms(alone), 3750);
+    assert_int_equal(limit_after_many_timeouts_ms(with_heirs), 11250);
 }
 
 int main(void)
@@ -351,6 +382,7 @@ int main(void)
         cmocka_unit_test(a_reader_that_saw_the_end_makes_the_extension_fail),
         cmocka_unit_test(what_cannot_be_started_is_tried_again),
         cmocka_unit_test(a_standby_waits_longer_after_timeouts),
+        cmocka_unit_test(a_short_lease_limits_the_wait_only_without_heirs),
         cmocka_unit_test(abandoning_cancels_everything),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
