@@ -313,7 +313,7 @@ static bool start_life(struct reaper *r)
     int held_fd = shared->options->hold ? shared->options->hold(shared->user) : -1;
     bool started = start_both(r);
 
-    held_fd = fd_close(held_fd);
+    fd_close(held_fd);
     return started;
 }
 
@@ -468,7 +468,7 @@ static void clean_up(struct reaper *r)
         log_line(r, "cannot start a process for the command of --cleanup (%m)");
     end_life(r);
     shared->only_cleans = false;
-    held_fd = fd_close(held_fd);
+    fd_close(held_fd);
 }
 
 static int run(struct reaper *r)

@@ -38,21 +38,26 @@ static struct rollout *rollout_of(const leasehold_group *g)
     return g->service->rollout;
 }
 
-/* Returns NULL if the candidate has no revision, or the group has finished. */
+/* Returns NULL if the candidate has no revision. */
 static struct rollout_group *state_of(const leasehold_group *g)
 {
-    return g->lock ? g->states[FEATURE_ROLLOUT] : NULL;
+    return g->states[FEATURE_ROLLOUT];
+}
+
+/* A group that has finished has no lock. */
+static bool takes_part(const leasehold_group *g)
+{
+    return state_of(g) && g->lock;
 }
 
 bool rollout_lacks_proof(const leasehold_group *g)
 {
-    const struct rollout_group *own = g->states[FEATURE_ROLLOUT];
-    return own && !own->has_proof;
+    return state_of(g) && !state_of(g)->has_proof;
 }
 
 static bool has_note(const leasehold_group *g)
 {
-    return state_of(g) && !g->is_base_group;
+    return takes_part(g) && !g->is_base_group;
 }
 
 static struct survey survey_of(const leasehold_group *any)
@@ -160,13 +165,13 @@ static void log_obstacle(leasehold_group *g, const struct survey *s)
 bool rollout_is_ready(leasehold_group *g, bool by_worker, char message[MESSAGE_MAX])
 {
     BUG_UNLESS(mutex_lock(g->mutex) == 0);
-    bool is_ready = by_worker && state_of(g) ? rollout_serves(rollout_of(g), service_now(g->service).boot_ns) : !rollout_lacks_proof(g);
+    bool is_ready = by_worker && takes_part(g) ? rollout_serves(rollout_of(g), service_now(g->service).boot_ns) : !rollout_lacks_proof(g);
     if (g->awaits_program) {
         is_ready = false;
         snprintf(message, MESSAGE_MAX, "the worker has not announced that it is prepared, as `leasehold wait-turn` does");
     } else if (!is_ready && !rollout_lacks_proof(g)) {
         snprintf(message, MESSAGE_MAX, "the worker does not pass its startup or readiness probe");
-    } else if (!is_ready && state_of(g)) {
+    } else if (!is_ready && takes_part(g)) {
         struct survey s = survey_of(g);
         explain(rollout_of(g), &s, message);
     } else if (!is_ready) {
@@ -350,7 +355,7 @@ static void read_pod(leasehold_group *g)
 void rollout_set_worker(leasehold_group *g, struct rollout_worker worker)
 {
     BUG_UNLESS(mutex_lock(g->mutex) == 0);
-    if (state_of(g))
+    if (takes_part(g))
         rollout_see_worker(rollout_of(g), worker, service_now(g->service).boot_ns);
     mutex_unlock(g->mutex);
 }
