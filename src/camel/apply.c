@@ -110,7 +110,7 @@ static int note_camels(struct reading *r, const struct entry *e, const struct ke
     if (strcmp(key->name, CAMEL_PREFIX "labelValue") == 0)
         r->label_value = e;
     if (strcmp(key->name, CAMEL_PREFIX "rebalancing") == 0 && setting_truth(e->value) == 1)
-        return options_warn(r->o, "%s: %.120s is not used: see the option balance in docs/camel.md", e->origin, e->written);
+        return options_warn(r->o, "%s: %.120s is not used: see the option balance in docs/members.md", e->origin, e->written);
     return 0;
 }
 

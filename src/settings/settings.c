@@ -79,7 +79,8 @@ const struct setting settings_table[SETTINGS] = {
                                 SETTING_TEXT_MAX },
     [SETTING_IN_APPLICATION] = { "in-application", 0, "yes|no", "no", NULL, NULL,
                                  "declare that Leasehold runs in an application's container: use the Pod's service account, ignore the "
-                                 "application's kubeconfig and proxy, and handle signals as its hooks and image expect",
+                                 "application's kubeconfig, use its proxy only as a fallback, and handle signals as its hooks and image "
+                                 "expect",
                                  SETTING_YES_NO, SERVER | SETTING_IS_NEWER, 0, 1 },
     [SETTING_NAMESPACE] = { "namespace", 'n', "NAME", "", "from the context, or the Pod's", NULL, "namespace of the lock", SETTING_NAME,
                             SERVER | LOOKER, 0, SETTING_NAME_MAX },

@@ -129,7 +129,7 @@ class Options(GroupOptions, total=False):
     as_user_extra: Sequence[str]
     """Extra attribute of the impersonated user. Default: from the kubeconfig."""
     in_application: Union[bool, str]
-    """Declare that Leasehold runs in an application's container: use the Pod's service account, ignore the application's kubeconfig and proxy, and handle signals as its hooks and image expect. Default: no."""
+    """Declare that Leasehold runs in an application's container: use the Pod's service account, ignore the application's kubeconfig, use its proxy only as a fallback, and handle signals as its hooks and image expect. Default: no."""
     user_agent: str
     """User-Agent header of all requests. Default: leasehold/VERSION."""
     balance: Union[bool, str]
