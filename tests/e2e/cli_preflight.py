@@ -129,9 +129,10 @@ def test_what_run_would_refuse_fails_the_preflight_and_makes_doctor_warn(server:
 
 @pytest.mark.parametrize(("cmd", "folder", "path", "may_be_there"), [
     ("/usr/lib/web", "/", "/bin", True), ("./web", "/usr/lib", "/bin", True), ("usr/lib/web", "/", "/bin", True), ("web", "/", "/bin:/data/bin", True),
+    ("/.venv/bin/web", "/", "/bin", True), ("../lib/web", "/usr/bin", "/bin", True), (".usr/lib/web", "/", "/bin", False),
     ("/usr/libexec/web", "/", "/bin", False), ("./web", "/usr", "/bin", False), ("web", "/usr/lib", "/bin", False)])
 def test_cmd_on_a_volume_is_no_fault(cmd: str, folder: str, path: str, may_be_there: bool) -> None:
-    code, said = check(f"http://127.0.0.1:{free_port()}", "--", cmd, folder=folder, PATH=path, _LEASEHOLD_MISSING_FOLDERS="/data/:/usr/lib")
+    code, said = check(f"http://127.0.0.1:{free_port()}", "--", cmd, folder=folder, PATH=path, _LEASEHOLD_MISSING_FOLDERS="/data/:/usr/lib:/.venv")
     assert (code, f"warn  command: {cmd} is not checked" in said) == ((0, True) if may_be_there else (1, False)), said
 
 

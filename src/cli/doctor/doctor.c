@@ -129,9 +129,7 @@ static int examine(struct arguments *a, const struct command *commands, struct d
         cli_log("doctor", "out of memory");
         return EXIT_FAILED;
     }
-    const char *folders = getenv(PREFLIGHT_FOLDERS_VARIABLE);
     run->is_preflight = doctor_is_preflight(a->words[0]);
-    run->missing_folders = folders ? folders : "";
     events_log(a); /* again, since the options may now be those of another process */
     doctor_examine(a, run, p.timeout_ns, report);
     int code = print_report(report, a->json, group);

@@ -233,15 +233,14 @@ struct doctor_run {
     pid_t pid; /* 0: it does not run */
     char groups[DOCTOR_GROUPS_MAX][SETTING_NAME_MAX + 1];
     size_t group_count;
-    size_t left_out;             /* number of further groups */
-    char **words;                /* its command line */
-    struct arguments arguments;  /* what these words mean; its options are owned by the caller */
-    bool may_be_library;         /* it does not run, and has neither CMD nor an option that only `run` takes */
-    bool has_environment;        /* its environment could be read */
-    bool has_changed_user;       /* we are its user now */
-    bool is_preflight;           /* we run in the Pod of `leasehold preflight` */
-    const char *missing_folders; /* PREFLIGHT_FOLDERS_VARIABLE, or "" */
-    struct run_config config;    /* the results of run_config_read(); for other commands only those of options_election() */
+    size_t left_out;            /* number of further groups */
+    char **words;               /* its command line */
+    struct arguments arguments; /* what these words mean; its options are owned by the caller */
+    bool may_be_library;        /* it does not run, and has neither CMD nor an option that only `run` takes */
+    bool has_environment;       /* its environment could be read */
+    bool has_changed_user;      /* we are its user now */
+    bool is_preflight;          /* we run in the Pod of `leasehold preflight` */
+    struct run_config config;   /* the results of run_config_read(); for other commands only those of options_election() */
     int error;
     char message[FLAGS_MESSAGE_MAX];
 };

@@ -7,6 +7,7 @@
 
 #include "base/program.h"
 #include "cli/doctor/doctor.h"
+#include "inject/preflight.h"
 #include "supervisor/supervisor.h"
 #include "supervisor/user.h"
 
@@ -23,21 +24,24 @@ static bool next_folder(const char **list, char ret[PATH_MAX])
 static bool is_in_one_of(const char *folders, const char *path)
 {
     char folder[PATH_MAX], here[PATH_MAX] = "", whole[2 * PATH_MAX + 2];
-    if (path[0] != '/' && !getcwd(here, sizeof here))
+    if (!folders || (path[0] != '/' && !getcwd(here, sizeof here)))
         return false;
-    snprintf(whole, sizeof whole, "%s/%s/", strcmp(here, "/") == 0 ? "" : here, path + strspn(path, "./"));
+    path += strncmp(path, "./", 2) == 0;
+    snprintf(whole, sizeof whole, "%s/%s/", strcmp(here, "/") == 0 ? "" : here, path + strspn(path, "/"));
 
+    bool may_be_anywhere = strstr(whole, "/../");
     while (next_folder(&folders, folder)) {
         size_t size = strlen(folder);
-        if (strncmp(whole, folder, size) == 0 && (whole[size] == '/' || folder[size - 1] == '/'))
+        if (may_be_anywhere || (strncmp(whole, folder, size) == 0 && (whole[size] == '/' || folder[size - 1] == '/')))
             return true;
     }
     return false;
 }
 
-static bool may_be_in_one_of(const char *folders, const char *command)
+static bool may_be_on_volume(const char *command)
 {
     char folder[PATH_MAX];
+    const char *folders = getenv(PREFLIGHT_FOLDERS_VARIABLE);
     if (strchr(command, '/'))
         return is_in_one_of(folders, command);
     for (const char *path = getenv("PATH"); path && next_folder(&path, folder);)
@@ -67,7 +71,7 @@ void doctor_examine_command(const struct doctor_run *run, const char *command, s
     bool is_found = supervisor_check_command(command, path, sizeof path, message, sizeof message) == 0;
     const char *fault = is_found ? program_fault(command, message) : message;
 
-    if (!is_found && may_be_in_one_of(run->missing_folders, command))
+    if (!is_found && may_be_on_volume(command))
         doctor_find(r, DOCTOR_WARN, "command", "%s is not checked: it may be on a volume whose files this Pod lacks", command);
     else if (fault)
         doctor_find(r, is_found ? DOCTOR_WARN : grade_of_fault(run), "command", "%s", fault);
