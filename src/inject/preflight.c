@@ -1,5 +1,5 @@
-/* The Pod is the converted template, so that the cluster treats it as it will treat the new Pods. It lacks whatever could disturb the
- * running application, or do its work. */
+/* The Pod is the converted template, so that the cluster treats it as it will treat the new Pods. This file removes each part that could
+ * disturb the running application, or do its work. */
 #include "inject/preflight.h"
 
 #include <string.h>
@@ -8,15 +8,11 @@
 
 enum { DEADLINE_S = 600 }; /* after this time, a forgotten Pod that never started no longer counts towards a quota */
 
-/* Removes the fields at these paths. The list ends with NULL. */
-static void remove_fields(json_t *node, const char *const *paths)
+/* The list of keys ends with NULL. */
+static void remove_fields(json_t *node, const char *const *keys)
 {
-    for (; *paths; paths++) {
-        const char *dot = strrchr(*paths, '.');
-        json_t *parent = json_stringn(*paths, dot ? (size_t)(dot - *paths) : 0);
-        json_object_del(tree_get(node, json_string_value(parent)), dot ? dot + 1 : *paths);
-        json_decref(parent);
-    }
+    for (; *keys; keys++)
+        json_object_del(node, *keys);
 }
 
 /* ---- volumes ---- */
@@ -80,8 +76,7 @@ static void remove_devices(json_t *amounts)
 
 static void check_in_place_of_run(struct inject *j)
 {
-    static const char *const removed[] = { "lifecycle",          "ports", "volumeDevices", "resources.claims", "restartPolicy",
-                                           "restartPolicyRules", NULL };
+    static const char *const removed[] = { "lifecycle", "ports", "volumeDevices", "restartPolicy", "restartPolicyRules", NULL };
     static const char *const probes[] = { "startupProbe", "livenessProbe", "readinessProbe" };
     json_array_set_new(tree_get(j->container, "command"), 1, json_string(PREFLIGHT_COMMAND));
     tree_put(j->container, "env", json_pack("{ss so}", "name", PREFLIGHT_FOLDERS_VARIABLE, "value", missing_folders(j)));
@@ -89,6 +84,7 @@ static void check_in_place_of_run(struct inject *j)
     json_object_del(tree_put(j->container, "env", json_pack("{ss ss}", "name", REVISION_VARIABLE, "value", "preflight")), "valueFrom");
 
     remove_fields(j->container, removed);
+    json_object_del(tree_get(j->container, "resources"), "claims");
     remove_devices(tree_get(j->container, "resources.requests"));
     remove_devices(tree_get(j->container, "resources.limits"));
     for (size_t i = 0; i < sizeof probes / sizeof *probes; i++) /* a policy may demand them, but they must not run */
@@ -114,11 +110,12 @@ static void keep_our_containers(struct inject *j)
 static void make_pod_harmless(struct inject *j)
 {
     static const char *const priority[] = { "priorityClassName", "priority", "preemptionPolicy", NULL };
-    static const char *const other_pods[] = { "affinity.podAffinity", "affinity.podAntiAffinity", "topologySpreadConstraints", NULL };
+    static const char *const other_pods[] = { "podAffinity", "podAntiAffinity", NULL };
     static const char *const controllers[] = { "resourceClaims", "readinessGates", "schedulingGates", "workloadRef", NULL };
     static const char *const names[] = { "hostname", "hostnameOverride", "subdomain", "setHostnameAsFQDN", NULL };
     remove_fields(j->pod, priority);
-    remove_fields(j->pod, other_pods);
+    remove_fields(tree_get(j->pod, "affinity"), other_pods);
+    json_object_del(j->pod, "topologySpreadConstraints");
     remove_fields(j->pod, controllers);
     remove_fields(j->pod, names);
 
