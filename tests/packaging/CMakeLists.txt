@@ -8,7 +8,8 @@ endif()
 if(NOT LEASEHOLD_SANITIZE AND NOT LEASEHOLD_COVERAGE)
   add_test(NAME packaging/in_cluster COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/in_cluster.py ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
   add_test(NAME packaging/installed COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/installed.py ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
-  set_tests_properties(packaging/in_cluster packaging/installed PROPERTIES TIMEOUT 600 LABELS "packaging;packages")
+  add_test(NAME packaging/one_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/one_test.sh ${PROJECT_SOURCE_DIR} $<TARGET_FILE:test_base_heap>)
+  set_tests_properties(packaging/in_cluster packaging/installed packaging/one_test PROPERTIES TIMEOUT 600 LABELS "packaging;packages")
 
   # Packages for other languages and package managers.
   foreach(name python go rust conan vcpkg)
