@@ -24,7 +24,7 @@ def boot_ns():
 
 
 class Starved(AssertionError):
-    """The machine gave nobody the processor for so long that the failure says nothing about us."""
+    """The machine stalled for so long that the failure may not be a fault of the supervisor."""
 
 
 class Canary:

@@ -1,7 +1,7 @@
 """Runs the commands of the workflows in .github/workflows on the last commit: `workflows.py [gate] [release]`, as root.
 
 Each workflow gets a new minimal Debian 12 root, with only the packages of its container. The registry is a real one on loopback. A bare
-repository stands for GitHub's, and `git clone` for actions/checkout. The real `gh` only checks its options."""
+repository replaces GitHub's, and `git clone` replaces actions/checkout. The real `gh` only checks its options."""
 from __future__ import annotations
 
 import contextlib
