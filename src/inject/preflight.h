@@ -7,7 +7,7 @@
 #define PREFLIGHT_LABEL "leasehold.dev/preflight" /* of all these objects */
 /* The name by which the Pod calls `doctor`. An older image does not know it, and fails instead of checking less. */
 #define PREFLIGHT_COMMAND "__preflight"
-/* The folders, separated by colons, in which the application has files and the Pod has none. */
+/* The mount paths, separated by colons, at which the application has files and the Pod has none. */
 #define PREFLIGHT_FOLDERS_VARIABLE "_LEASEHOLD_MISSING_FOLDERS"
 
 /* Replaces the documents, which are converted already, by these objects. */

@@ -130,9 +130,24 @@ def test_what_run_would_refuse_fails_the_preflight_and_makes_doctor_warn(server:
 @pytest.mark.parametrize(("cmd", "folder", "path", "may_be_there"), [
     ("/usr/lib/web", "/", "/bin", True), ("./web", "/usr/lib", "/bin", True), ("usr/lib/web", "/", "/bin", True), ("web", "/", "/bin:/data/bin", True),
     ("/.venv/bin/web", "/", "/bin", True), ("../lib/web", "/usr/bin", "/bin", True), (".usr/lib/web", "/", "/bin", False),
-    ("/usr/libexec/web", "/", "/bin", False), ("./web", "/usr", "/bin", False), ("web", "/usr/lib", "/bin", False)])
+    ("/usr/libexec/web", "/", "/bin", False), ("./web", "/usr", "/bin", False), ("web", "/usr/lib", "/bin", False),
+    ("../sbin/web", "/usr/bin", "/bin", False), ("/../usr/.//lib/web", "/", "/bin", True), ("web", "/usr/lib", "/bin:", True)])
 def test_cmd_on_a_volume_is_no_fault(cmd: str, folder: str, path: str, may_be_there: bool) -> None:
     code, said = check(f"http://127.0.0.1:{free_port()}", "--", cmd, folder=folder, PATH=path, _LEASEHOLD_MISSING_FOLDERS="/data/:/usr/lib:/.venv")
+    assert (code, f"warn  command: {cmd} is not checked" in said) == ((0, True) if may_be_there else (1, False)), said
+
+
+@pytest.mark.parametrize(("cmd", "mount", "may_be_there"), [
+    ("web", "bin/web", True), ("web", "bin/website", False),  # a volume of one file
+    ("absolute", "data", True), ("relative", "data", True), ("./current/web", "data", True), ("./data/web", "current", True),
+    ("broken", "bin", True), ("broken", "data", False), ("loop", "data", False)])
+def test_links_are_followed_to_a_volume(tmp_path: pathlib.Path, cmd: str, mount: str, may_be_there: bool) -> None:
+    (tmp_path / "bin").mkdir()
+    links = {"bin/absolute": tmp_path / "data/web", "bin/relative": "../current/web", "current": "data", "bin/broken": "/missing", "bin/loop": "loop"}
+    for link, target in links.items():
+        (tmp_path / link).symlink_to(target)
+    code, said = check(f"http://127.0.0.1:{free_port()}", "--", cmd, folder=tmp_path, PATH=str(tmp_path / "bin"),
+                       _LEASEHOLD_MISSING_FOLDERS=str(tmp_path / mount))
     assert (code, f"warn  command: {cmd} is not checked" in said) == ((0, True) if may_be_there else (1, False)), said
 
 

@@ -11,28 +11,63 @@
 #include "supervisor/supervisor.h"
 #include "supervisor/user.h"
 
-/* Copies the first item of a list like PATH, and moves *list behind it. Returns false at its end. */
-static bool next_folder(const char **list, char ret[PATH_MAX])
+enum { LINKS_MAX = 40 }; /* symbolic links that Linux follows in one path */
+
+/* Follows a path as the kernel does, but also where files are missing. */
+struct walk {
+    char place[PATH_MAX]; /* absolute, and without a slash at its end: the root is "" */
+    const char *goal;     /* if set, the walk ends at this place */
+    int links;
+};
+
+/* Copies the first item of *list, which may be empty, and moves *list behind it. Returns false after the last item. */
+static bool next_part(const char **list, char separator, char ret[PATH_MAX])
 {
-    *list += strspn(*list, ":");
-    size_t size = strcspn(*list, ":");
-    snprintf(ret, PATH_MAX, "%.*s", (int)size, *list);
-    *list += size;
-    return size > 0;
+    if (!*list)
+        return false;
+    const char *end = strchrnul(*list, separator);
+    snprintf(ret, PATH_MAX, "%.*s", (int)(end - *list), *list);
+    *list = *end ? end + 1 : NULL;
+    return true;
 }
 
-static bool is_in_one_of(const char *folders, const char *path)
+/* Returns whether the walk has reached its goal. */
+static bool follow(struct walk *w, const char *path)
 {
-    char folder[PATH_MAX], here[PATH_MAX] = "", whole[2 * PATH_MAX + 2];
-    if (!folders || (path[0] != '/' && !getcwd(here, sizeof here)))
-        return false;
-    path += strncmp(path, "./", 2) == 0;
-    snprintf(whole, sizeof whole, "%s/%s/", strcmp(here, "/") == 0 ? "" : here, path + strspn(path, "/"));
+    char name[PATH_MAX], target[PATH_MAX];
+    if (path[0] == '/')
+        w->place[0] = '\0';
 
-    bool may_be_anywhere = strstr(whole, "/../");
-    while (next_folder(&folders, folder)) {
-        size_t size = strlen(folder);
-        if (may_be_anywhere || (strncmp(whole, folder, size) == 0 && (whole[size] == '/' || folder[size - 1] == '/')))
+    while (next_part(&path, '/', name)) {
+        char *end = strchr(w->place, '\0'), *last_slash = strrchr(w->place, '/');
+        if (strcmp(name, "..") == 0)
+            *(last_slash ? last_slash : end) = '\0';
+        else if (name[0] && strcmp(name, ".") != 0)
+            snprintf(end, PATH_MAX - strlen(w->place), "/%s", name);
+        if (w->goal && strcmp(w->place, w->goal) == 0)
+            return true;
+
+        ssize_t size = readlink(w->place, target, sizeof target - 1);
+        if (size > 0 && w->links++ < LINKS_MAX) {
+            target[size] = *end = '\0';
+            if (follow(w, target))
+                return true;
+        }
+    }
+    return false;
+}
+
+static bool leads_to_volume(const char *folder, const char *command)
+{
+    char mount[PATH_MAX], here[PATH_MAX] = "";
+    const char *start = folder[0] ? folder : command;
+    if (start[0] != '/' && !getcwd(here, sizeof here))
+        return false;
+
+    for (const char *mounts = getenv(PREFLIGHT_FOLDERS_VARIABLE); next_part(&mounts, ':', mount) && mount[0];) {
+        struct walk to_volume = { 0 }, to_command = { .goal = to_volume.place };
+        follow(&to_volume, mount);
+        if (follow(&to_command, here) || follow(&to_command, folder) || follow(&to_command, command))
             return true;
     }
     return false;
@@ -41,11 +76,10 @@ static bool is_in_one_of(const char *folders, const char *path)
 static bool may_be_on_volume(const char *command)
 {
     char folder[PATH_MAX];
-    const char *folders = getenv(PREFLIGHT_FOLDERS_VARIABLE);
     if (strchr(command, '/'))
-        return is_in_one_of(folders, command);
-    for (const char *path = getenv("PATH"); path && next_folder(&path, folder);)
-        if (is_in_one_of(folders, folder))
+        return leads_to_volume("", command);
+    for (const char *path = getenv("PATH"); next_part(&path, ':', folder);)
+        if (leads_to_volume(folder, command))
             return true;
     return false;
 }
