@@ -8,6 +8,7 @@ import json
 import re
 import shutil
 import subprocess
+import sys
 import threading
 
 import pytest
@@ -44,6 +45,7 @@ class Source:
 
     def __init__(self, server, tools, home, helm):
         self.server, self.home, self.folder = server, home, home / "repository/apps/reports"
+        self.plugin = PLUGIN
         self.folder.mkdir(parents=True)
         (home / "bin").mkdir()
         for name, target in {"helm": f"{tools}/bin/{helm}", "kustomize": f"{tools}/bin/kustomize", "leasehold": LEASEHOLD}.items():
@@ -59,8 +61,8 @@ class Source:
         for name, value in parameters.items():
             variable = "PARAM_" + re.sub(r"\W", "_", name.upper())
             variables |= {variable: value} if isinstance(value, str) else {f"{variable}_{i}": item for i, item in enumerate(value)}
-        return subprocess.run(plugin_command(self.server), cwd=self.folder, env=self.environment | variables | more, capture_output=True, text=True,
-                              check=False)
+        return subprocess.run(plugin_command(self.server, self.plugin), cwd=self.folder, env=self.environment | variables | more, capture_output=True,
+                              text=True, check=False)
 
     def objects(self, parameters):
         done = self.generate(parameters)
@@ -75,11 +77,11 @@ class Source:
 
 
 @functools.cache
-def plugin_command(server):
-    """With this checkout in place of the ConfigMap that the patch mounts."""
+def plugin_command(server, folder):
+    """With this folder in place of the ConfigMap that the patch mounts."""
     (plugin,), (patch,) = (parsed(server, (PLUGIN / name).read_text()) for name in ("plugin.yaml", "repo-server-patch.yaml"))
     (mount,) = (one["mountPath"] for one in first_container(patch)["volumeMounts"] if one["name"] == "leasehold-plugin")
-    return [word.replace(mount, str(PLUGIN)) for word in plugin["spec"]["generate"]["command"]]
+    return [word.replace(mount, str(folder)) for word in plugin["spec"]["generate"]["command"]]
 
 
 def first_container(deployment):
@@ -179,6 +181,26 @@ def test_mistakes_in_a_kustomization_stop_the_sync(kustomization):
     assert "needs --image" in kustomization.refusal({})
     (kustomization.folder / "app.yaml").unlink()
     assert "app.yaml" in kustomization.refusal(INJECT)
+
+
+def mutate(source, name):
+    mutation = REPOSITORY / f"tests/interop/mutations/{name}.mutation"
+    subprocess.run([sys.executable, REPOSITORY / "tests/sim/mutate.py", mutation, REPOSITORY / "src", source.home / "src"], check=True)
+    source.plugin = source.home / "deploy/argocd-plugin"
+    assert source.objects(INJECT)  # only the one rule is broken
+
+
+@pytest.mark.parametrize("name", ["plugin_ignores_unknown_parameters", "plugin_reads_other_repositories"])
+def test_a_broken_guard_is_noticed(chart, name):
+    mutate(chart, name)
+    with pytest.raises(AssertionError):
+        test_mistakes_in_a_chart_stop_the_sync(chart)
+
+
+def test_split_arguments_are_noticed(kustomization):
+    mutate(kustomization, "plugin_splits_arguments")
+    with pytest.raises(AssertionError):
+        test_arguments_are_text(kustomization)
 
 
 def test_the_server_accepts_the_installation(server):
