@@ -24,7 +24,8 @@ with leasehold.Service() as service:
 """
 # A reload ends the old processes. If they did not release the lock, the new ones would wait for the end of its lease.
 RELOAD = """
-gunicorn=$1 out=$2
+gunicorn=$1 out=$(mktemp -p .)
+trap 'cat "$out"; exit 1' TERM
 "$gunicorn" --workers 3 --timeout 0 --bind 127.0.0.1:0 web:app >"$out" 2>&1 & server=$!
 terms() { grep -o 'mails with token.*' "$out" | sort -u | wc -l; }
 until [ "$(terms)" -ge 1 ]; do sleep 0.1; done
@@ -54,7 +55,7 @@ class Project(Outside):
         self.must(python, "-m", "pytest", "-q", folder=project)
         self.assert_leads(f"'{python}' '{project}/jobs.py'")
         self.must(self.build / "leasehold", "dev", "--", "timeout", LIMIT_S, "sh", "-ec", RELOAD, "sh", python.with_name("gunicorn"),
-                  self.folder / "gunicorn.out", folder=project, env={"LEASEHOLD_LEASE_DURATION": "600s", "HOME": str(self.folder)})
+                  folder=project, env={"LEASEHOLD_LEASE_DURATION": "600s", "HOME": str(self.folder)})
 
 
 class Python(Project):
