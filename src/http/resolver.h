@@ -1,6 +1,6 @@
 /* Resolves one name to addresses, on a thread of its own.
  *
- * Here: getaddrinfo() without blocking the loop, and the last valid result. Not here: connections. Call all functions on the thread that
+ * Here: getaddrinfo() without blocking the loop. Not here: connections. Call all functions on the thread that
  * dispatches the loop; none of them waits. A resolver has at most one thread at a time, with all signals blocked. The thread is detached,
  * and ends when getaddrinfo() returns, even if the resolver was freed before. */
 #ifndef LEASEHOLD_HTTP_RESOLVER_H
@@ -12,11 +12,8 @@
 
 #include "base/message.h"
 #include "base/time.h"
+#include "http/addresses.h"
 #include "io/loop.h"
-
-enum {
-    RESOLVER_TEXT_MAX = 512, /* addresses as text, separated by commas, with the NUL */
-};
 
 /* After this time a name is resolved again. Until there is a new result, the old addresses are used. */
 #define RESOLVER_AGE_NS (60 * NS_PER_S)
@@ -26,9 +23,10 @@ enum {
 struct resolver;
 typedef void resolver_fn(void *user); /* called when there are new addresses, or a reason why there are none */
 
-/* Makes a resolver for `name`, which is copied. It keeps at most `max` addresses, and does not resolve the name yet. Returns 0 and
- * *ret_resolver, or LEASEHOLD_ERR_MEMORY. */
-int resolver_new(struct loop *loop, const char *name, unsigned max, resolver_fn *fn, void *user, struct resolver **ret_resolver);
+/* Makes a resolver for `name`, which is copied. It does not resolve the name yet. Each valid result replaces `addresses`, which must
+ * outlive the resolver. Returns 0 and *ret_resolver, or LEASEHOLD_ERR_MEMORY. */
+int resolver_new(struct loop *loop, const char *name, struct addresses *addresses, resolver_fn *fn, void *user,
+                 struct resolver **ret_resolver);
 
 /* Takes NULL, returns NULL. */
 struct resolver *resolver_free(struct resolver *resolver);
@@ -38,9 +36,6 @@ void resolver_refresh(struct resolver *resolver, leasehold_time now);
 
 /* Reports that no connection to any of the addresses was possible. They are still used, but the name is resolved again soon. */
 void resolver_suspect(struct resolver *resolver);
-
-/* Returns the addresses in order of preference, as in "10.0.0.1,2001:db8::1", or NULL if none is known. Valid until the next dispatch. */
-const char *resolver_addresses(const struct resolver *resolver);
 
 /* Returns why there are no addresses; "" while the name is being resolved. */
 const char *resolver_message(const struct resolver *resolver);

@@ -30,7 +30,11 @@ static int open_route(struct http_transport *transport, struct http_route *route
         route->origin = NULL;
         return LEASEHOLD_ERR_MEMORY;
     }
-    return is_address(first) ? 0 : resolver_new(transport->loop, first, HTTP_ADDRESSES_MAX, on_resolved, transport, &route->resolver);
+    route->port = proxy ? proxy->port : config->port;
+    if (!is_address(first))
+        return resolver_new(transport->loop, first, &route->addresses, on_resolved, transport, &route->resolver);
+    addresses_add(&route->addresses, first);
+    return 0;
 }
 
 int http_routes_open(struct http_transport *transport, resolver_fn *on_resolved)

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import ctypes
 import json
 import pathlib
 import random
@@ -29,6 +30,7 @@ PAUSE_S = 0.1  # bytes of a client after such a pause begin a request, whatever 
 
 SIZE, PIECE = 65536, 256
 POLL_S = 0.02
+SO_ATTACH_FILTER, BPF_RETURN = 26, 6
 Result = TypeVar("Result")
 BROKEN = (OSError, EOFError, asyncio.LimitOverrunError)
 
@@ -51,7 +53,7 @@ def rejection() -> bytes:
 class Proxy(contextlib.AbstractContextManager["Proxy"]):
     """Forwards from its `port` to the port `server`. Call close(), or use a with statement."""
 
-    def __init__(self, server: int) -> None:
+    def __init__(self, server: int, listener: socket.socket | None = None) -> None:
         self.servers = [server]  # new connections go to each of them in turn
         self.connections: set[asyncio.StreamWriter] = set()
         self.held: list[tuple[asyncio.StreamWriter, bytes]] = []
@@ -59,9 +61,11 @@ class Proxy(contextlib.AbstractContextManager["Proxy"]):
         self.client_sent_at = 0.0
         self.next_server = self.age = 0
         self.tls: tuple[ssl.SSLContext, ssl.SSLContext] | None = None
+        self.reads_plain_requests = False  # as read_requests(), without TLS
         self.free_at = {True: 0.0, False: 0.0}
         self.heal()
-        self.listener = run(asyncio.start_server(self.connect, "127.0.0.1", 0))
+        where: dict[str, Any] = {"sock": listener} if listener else {"host": "127.0.0.1", "port": 0}
+        self.listener = run(asyncio.start_server(self.connect, **where))
         self.port: int = self.listener.sockets[0].getsockname()[1]
 
     def __exit__(self, *unused: object) -> None:
@@ -87,6 +91,11 @@ class Proxy(contextlib.AbstractContextManager["Proxy"]):
     def freeze_connections(self) -> None:
         """Those of today stay open, but nothing passes any more."""
         self.age += 1
+
+    def drop_syns(self, drops: bool = True) -> None:
+        """New connections get no answer, as from a machine that is gone. heal() does not end this."""
+        program = ctypes.create_string_buffer(struct.pack("HBBI", BPF_RETURN, 0, 0, 0 if drops else SIZE))  # the bytes to keep
+        self.listener.sockets[0].setsockopt(socket.SOL_SOCKET, SO_ATTACH_FILTER, struct.pack("HP", 1, ctypes.addressof(program)))
 
     def reset(self) -> None:
         """Ends all connections with RST."""
@@ -118,6 +127,7 @@ class Proxy(contextlib.AbstractContextManager["Proxy"]):
         try:
             if tls := self.tls:
                 await writer.start_tls(tls[0])
+            if tls or self.reads_plain_requests:
                 requests = self.accepted(reader, writer)
             while self.mode == HANG and not writer.is_closing():
                 await asyncio.sleep(POLL_S)
@@ -136,6 +146,8 @@ class Proxy(contextlib.AbstractContextManager["Proxy"]):
         """The requests that are not rejected."""
         while True:
             head = await reader.readuntil(b"\r\n\r\n")
+            if self.reads_plain_requests:  # `leasehold dev` rejects other names
+                head = re.sub(rb"\nHost: [^\r]*", b"\nHost: localhost", head)
             length = re.search(rb"(?i)\ncontent-length: *(\d+)", head)
             request = head + await reader.readexactly(int(length[1]) if length else 0)
             if random.random() < self.rejects:
