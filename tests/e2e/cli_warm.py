@@ -5,9 +5,11 @@ import contextlib
 import http.client
 import json
 import os
+import pathlib
 import re
 import signal
 import subprocess
+import sys
 import time
 
 import pytest
@@ -20,6 +22,11 @@ echo "token $token" >>{folder}/{name}.said; unset LEASEHOLD_TURN_FD; exec {stamp
 # After TERM, it works on until the file "finish" exists.
 DRAINS = '''cd {folder}; trap 'echo draining >>{name}.said' TERM; echo prepared >>{name}.said
 until [ -e finish ]; do sleep 0.1; done; echo finished >>{name}.said'''
+RECIPES = pathlib.Path(__file__).parents[2] / "docs/recipes.md"
+# The ways to wait that the manual describes without code.
+EXITS_ON_TERM = "import os, signal, subprocess, sys; signal.signal(signal.SIGTERM, lambda *_: sys.exit()); "
+WAITS_IN_PYTHON = ("subprocess.run(['leasehold', 'wait-turn'], close_fds=False, check=True)",
+                   "os.write(int(os.environ['LEASEHOLD_PREPARED_FD']), b'\\n'); open(int(os.environ['LEASEHOLD_TURN_FD'])).readline()")
 SILENT_KEEPER_S = 5  # the reaper lets a keeper outlive its elector by this, and by the time to stop
 
 
@@ -140,6 +147,27 @@ class Warm(Workers):
         time.sleep(SILENT_KEEPER_S + 1)
         (self.folder / "finish").touch()
         self.assertEqual((a.wait(60), self.said("a")), (0, ["prepared", "draining", "finished"]))
+
+    def assert_ends_on_standby(self, name: str, *command: str) -> None:
+        log = self.folder / f"{name}.log"
+        flags = ("--warm", "--warm-announces", "--http=127.0.0.1:0", "--stop-timeout=2m", "--drain-timeout=10m")
+        standby = self.run_worker(name, *command, flags=flags, stderr=open(log, "w"))
+        port = wait_for(lambda: re.search(r"serving on port (\d+)\D", log.read_text()), "the port")[1]
+        wait_for(lambda: readiness(port) == 200, "the announcement")
+        standby.terminate()
+        self.assertEqual(standby.wait(60), 0, command)
+
+    def test_no_recipe_waits_out_the_drain_on_standby(self) -> None:
+        blocks = re.findall(r"(?ms)^```text\n(.*?)^```", RECIPES.read_text())
+        scripts = [block.replace("./serve", "sleep 1000") + "sleep 1000" for block in blocks if "wait-turn" in block]
+        self.assertEqual(len(scripts), 2)
+        commands = [(shell, "-c", script) for shell in ("sh", "bash") for script in scripts]
+        commands += [(sys.executable, "-c", EXITS_ON_TERM + wait) for wait in WAITS_IN_PYTHON]
+
+        self.run_worker("x", stderr=subprocess.DEVNULL)
+        self.works("x")
+        for number, command in enumerate(commands):
+            self.assert_ends_on_standby(f"standby-{number}", *command)
 
     def test_a_leader_that_drains_does_not_outlive_its_elector(self) -> None:
         a = self.warm("a", "--stop-timeout=200ms", "--drain-timeout=10m", script="{leasehold} wait-turn >/dev/null; " + DRAINS)
