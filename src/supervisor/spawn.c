@@ -143,6 +143,16 @@ static void die_with(pid_t keeper, int exec_fd)
         give_up(exec_fd, SPAWN_PARENT_GONE);
 }
 
+/* Ties the tether with CMD's user as the real one, and ours as the effective one, so that it reaches both. The keeper must not do this:
+ * CMD's user could stop it meanwhile. */
+static void tie_group(struct tether *tether, const struct user *as, int exec_fd)
+{
+    if (as && as->uid != getuid() && setresuid(as->uid, (uid_t)-1, (uid_t)-1) != 0)
+        give_up(exec_fd, SPAWN_USER);
+    if (!tether_tie(tether, getpid()))
+        give_up(exec_fd, SPAWN_TETHER);
+}
+
 /* Moves the descriptor to the lowest number above 2 that CMD does not inherit anyway: usually 3. dash(1) accepts only one digit. */
 static int lower(int fd, int exec_fd)
 {
@@ -169,6 +179,7 @@ static void __attribute__((noreturn)) run_child(const struct spawn *spawn, pid_t
     /* Without no_new_privs the exec of a set-user-ID program would clear the parent-death signal, and we might be unable to kill it. */
     if (!options->allow_new_privs && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0)
         give_up(exec_fd, SPAWN_PRIVILEGES);
+    tie_group(spawn->tether, options->as, exec_fd); /* before lower(), which may reuse its descriptors */
 
     if (turn_fd >= 0) {
         fcntl(spawn->environment->turn_fd, F_SETFD, 0);

@@ -15,6 +15,7 @@
 #include "supervisor/message.h"
 #include "supervisor/supervisor.h"
 #include "supervisor/terminal.h"
+#include "supervisor/tether.h"
 
 /* Signal mask and dispositions at the call of supervisor_run(). CMD gets the same. */
 struct spawn_signals {
@@ -23,7 +24,7 @@ struct spawn_signals {
     struct sigaction pipe;
 };
 
-enum spawn_stage { SPAWN_PARENT_GONE = 1, SPAWN_PRIVILEGES, SPAWN_USER, SPAWN_LATE, SPAWN_EXEC };
+enum spawn_stage { SPAWN_PARENT_GONE = 1, SPAWN_PRIVILEGES, SPAWN_USER, SPAWN_TETHER, SPAWN_LATE, SPAWN_EXEC };
 
 /* The child writes this into the exec pipe if it could not execute CMD. If the pipe ends without a report, the exec succeeded. */
 struct spawn_report {
@@ -51,6 +52,7 @@ struct spawn {
     const struct cgroup *cgroup;
     const struct spawn_environment *environment;
     const struct supervisor_start *start;
+    struct tether *tether;  /* the child ties it to its process group */
     int64_t latest_boot_ns; /* do not exec after this time */
     _Atomic pid_t *group;   /* in shared memory; the child first writes its pid there. See cgroup_fork() for why it may never do that */
     bool outside;           /* start the child outside of the cgroup, and move it there: slower, but works with every kernel */

@@ -1,17 +1,20 @@
 """`leasehold run --run-as`: the worker is another user's, cannot become root again, and dies with all of Leasehold's processes."""
 from __future__ import annotations
 
+import contextlib
 import grp
 import os
 import pathlib
 import pwd
 import select
+import shutil
 import signal
 import unittest
 
 import pytest
 from e2e.cli_world import LEASEHOLD, PATIENCE, STAMPER, Workers
 from support.process import is_alive, name_of, signal_all, tree_of, wait_for
+from support.user_namespace import user_namespace
 
 ROOT = os.getuid() == 0
 NOBODY = pwd.getpwnam("nobody")
@@ -144,6 +147,56 @@ class RunAs(Workers):
         signal_all(ours, signal.SIGSTOP)  # none of them can act any more
         signal_all(ours, signal.SIGKILL)
         wait_for(lambda: not is_alive(worker), "the worker to die")
+
+    def assert_the_kernel_kills_the_group(self, reaper: int) -> None:
+        """The work is a stamper with one child."""
+        wait_for(lambda: len({pid for _, pid in self.stamps("a")}) == 2, "the stamper and its child")
+        work = {pid for _, pid in self.stamps("a")}
+        self.addCleanup(signal_all, work, signal.SIGKILL)
+        ours = [pid for pid in tree_of(reaper) if name_of(pid) in ("leasehold", "keeper", "elector")]
+        signal_all(ours, signal.SIGSTOP)
+        signal_all(reversed(ours), signal.SIGKILL)  # the reaper last: its death would continue the keeper
+        wait_for(lambda: not any(map(is_alive, work)), "the group to die", 20)
+
+    def run_in_user_namespace(self, *flags: str) -> int:
+        ends = contextlib.ExitStack()
+        self.addCleanup(ends.close)
+        self.kubeconfig.chmod(0o644)
+        run = (LEASEHOLD, "run", "g", *self.times, "--run-as=nobody", *flags, "--", STAMPER, self.folder / "a.stamps", "--children", "1")
+        return int(self.spawn(*ends.enter_context(user_namespace()), *run, stderr=open(self.folder / "a.log", "w")).pid)
+
+    def test_children_of_the_worker_die_in_a_user_namespace(self) -> None:
+        self.assert_the_kernel_kills_the_group(self.run_in_user_namespace())
+
+    def test_children_of_a_warm_worker_die_in_a_user_namespace(self) -> None:
+        self.assert_the_kernel_kills_the_group(self.run_in_user_namespace("--warm"))
+
+    @pytest.mark.timed
+    def test_children_of_a_paused_worker_die_in_a_user_namespace(self) -> None:
+        reaper = self.run_in_user_namespace("--on-outage=pause")
+        self.works("a")
+        self.fault(action="refuse", code=503, resource="leases")
+        log = self.folder / "a.log"
+        wait_for(lambda: "paused the worker" in log.read_text(), log.read_text)
+        self.assert_the_kernel_kills_the_group(reaper)
+
+    def test_children_of_the_cleanup_die_in_a_user_namespace(self) -> None:
+        cleanup = f"--cleanup={STAMPER} {self.folder}/a.stamps --children 1"
+        self.assert_the_kernel_kills_the_group(self.run_in_user_namespace(cleanup, "--cleanup-timeout=1m"))
+
+    @unittest.skipUnless(ROOT, "only root may change the user")
+    def test_the_root_of_the_host_reaches_a_third_user(self) -> None:
+        is_the_host = pathlib.Path("/proc/self/uid_map").read_text().split()[:2] == ["0", "0"]
+        has_no_new_privs = "NoNewPrivs:\t1" in pathlib.Path("/proc/self/status").read_text()
+        if not is_the_host or has_no_new_privs or os.statvfs(self.folder).f_flag & os.ST_NOSUID:
+            self.skipTest("this user may not run set-user-ID programs as the host's root")
+
+        setpriv = shutil.copy(str(shutil.which("setpriv")), self.folder)
+        os.chown(setpriv, 43211, 43210)
+        os.chmod(setpriv, 0o4550)
+        process = self.run_worker("a", setpriv, "--reuid=43211", STAMPER, self.folder / "a.stamps", "--children", "1",
+                                  flags=["--run-as=43210:43210", "--allow-new-privs"])
+        self.assert_the_kernel_kills_the_group(process.pid)
 
     @unittest.skipUnless(ROOT, "only root may change the user")
     def test_a_handover_ends_the_worker(self) -> None:

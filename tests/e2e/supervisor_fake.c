@@ -16,7 +16,7 @@
  *   --dead-in-cgroup   a process that starts inside of the cgroup dies before its first instruction, see cgroup_fork()
  *   --sweep-once       the keeper is stopped after it has first sent SIGKILL to the tree
  *   --long-search      the keeper's first search for processes to kill takes 400 ms, as if there were thousands
- *   --cleanup COMMAND, --cleanup-ms N: see supervisor.h
+ *   --cleanup COMMAND, --cleanup-ms N, --run-as USER: see supervisor.h
  *   --release-ms N     the release takes so long
  *   --stop-ms --drain-ms --restart-ms --release-limit-ms N, --once --group --allow-new-privs --no-cgroup, --stop-signal N */
 #include <errno.h>
@@ -368,6 +368,10 @@ static bool take_value(struct settings *s, const char *name, char *value)
         shell[2] = value;
         s->options.cleanup = shell;
         s->options.cleanup_timeout_ns = s->options.cleanup_timeout_ns ? s->options.cleanup_timeout_ns : 1000 * MS;
+    } else if (strcmp(name, "--run-as") == 0) {
+        static struct user user;
+        s->options.as = &user;
+        return user_find(value, &user, (char[MESSAGE_MAX]){ 0 }) == 0;
     } else if (strcmp(name, "--start-file") == 0)
         s->start_file = value;
     else if (strcmp(name, "--act-file") == 0)

@@ -1,5 +1,6 @@
 """What the supervisor's end-to-end tests share: a run with the scripted elector, its processes, its promises and its worker's stamps."""
 import collections
+import contextlib
 import os
 import pathlib
 import signal
@@ -10,6 +11,7 @@ import time
 import pytest
 from support import BUILD
 from support.process import processes, signal_all, wait_for, whole_lines
+from support.user_namespace import user_namespace
 
 PATIENCE = 30.0  # seconds; only reached when something is broken
 
@@ -191,6 +193,16 @@ class Run:
     def assert_nobody_is_left(self):
         until("no stamper is left", lambda: not self.stampers())
         until("no process of ours is left", lambda: not self.family())
+
+
+@contextlib.contextmanager
+def run_in_user_namespace(build, options, user="nobody", **more):
+    """A Run by the root of a user namespace. `user`: for --run-as, or None."""
+    with user_namespace() as prefix:
+        run = Run(build, options=(*options, *(("--run-as", user) if user else ())), prefix=prefix, **more)
+        os.chmod(run.directory.name, 0o777)
+        with run:
+            yield run
 
 
 def as_test(cases):
