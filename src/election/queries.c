@@ -110,6 +110,11 @@ uint32_t election_failures(const struct election *e)
     return e->requests.failures;
 }
 
+int64_t election_failing_since_ns(const struct election *e)
+{
+    return e->requests.failures ? e->requests.failing_since_ns : LEASEHOLD_NEVER;
+}
+
 int64_t election_round_trip_ns(const struct election *e)
 {
     return e->requests.round_trip_ns;

@@ -10,6 +10,12 @@ foreach(name counts_old_proof retries_failed_trial superseded_goes_first ignores
   trace_mutation(rollout_${name} run lives)
 endforeach()
 
+# The wait of a Pod that yields, while requests fail.
+foreach(name yields_for_ever misses_short_outage misses_slow_outage ignores_few_failures writes_before_it_yields
+    own_release_ends_wait misses_start_of_hang)
+  trace_mutation(rollout_${name} run warm)
+endforeach()
+
 # The other containers of the Pod.
 trace_mutation(rollout_others_fit_at_once service rollout_rule)
 trace_mutation(rollout_outlasts_failed_container service rollout_rule)

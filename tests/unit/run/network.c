@@ -6,7 +6,7 @@
 #include "stage.h"
 
 #define ADDRESS "10.0.0.1:4041" /* of all copies: the nonce in a message says which one is meant */
-enum { FORBIDDEN = 403 };
+enum { FORBIDDEN = 403, TOO_MANY_REQUESTS = 429 };
 
 /* The tool's files refer to this function of the real host, which cannot be linked beside the test double. */
 bool connection_asks_plugin(leasehold_service *s)
@@ -46,6 +46,8 @@ static bool is_forbidden(const struct copy *c, const struct transport_call *call
 /* Returns the status with which the server rejects the call, or 0. */
 static int rejection_of(const struct copy *c, const struct transport_call *call)
 {
+    if (call->stream && c->stage->refuses_watches)
+        return TOO_MANY_REQUESTS;
     if (c->pod_status && strstr(call->path, "/pods/"))
         return c->pod_status;
     return is_forbidden(c, call) ? FORBIDDEN : 0;
@@ -57,7 +59,7 @@ static int start_call(void *member, const struct transport_request *request, con
     const struct copy *c = copy_of(member);
     int error = world_transport.start(member, request, handler, user, ret_call);
     if (error == 0)
-        (*ret_call)->taken = !reaches_server(c) || rejection_of(c, *ret_call);
+        (*ret_call)->taken = !reaches_server(c) || rejection_of(c, *ret_call) || c->stage->failing_percent;
     return error;
 }
 
@@ -98,7 +100,8 @@ void network_connect(struct copy *c)
 static bool disturb(struct world *w, struct transport_call *call)
 {
     const struct copy *c = copy_of(call->member);
-    if (call->watch && !reaches_server(c)) {
+    struct stage *s = c->stage;
+    if (call->watch && (!reaches_server(c) || s->refuses_watches)) {
         store_watch_close(call->watch);
         call->watch = NULL;
         call->taken = true;
@@ -113,6 +116,12 @@ static bool disturb(struct world *w, struct transport_call *call)
     } else if (rejection_of(c, call)) {
         answer.outcome = TRANSPORT_ANSWERED;
         answer.status = rejection_of(c, call);
+    } else if (s->failing_percent && call->taken && !w->hangs) {
+        call->taken = stage_random(s, 100) < s->failing_percent;
+        if (!call->taken)
+            return false;
+        answer.outcome = TRANSPORT_ANSWERED;
+        answer.status = s->failing_status;
     } else {
         return false;
     }

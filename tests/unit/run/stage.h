@@ -76,6 +76,9 @@ struct stage {
     const char *about;                /* printed with a failure; may be NULL */
     void (*on_log)(const char *line); /* gets the library's log; may be NULL */
     bool has_foreign_writes;          /* the test edits locks, so that they need not name the copy that works */
+    int failing_percent;              /* of the requests; the others are answered a step late */
+    int failing_status;               /* the answer to them */
+    bool refuses_watches;             /* also ends the open ones */
 
     leasehold_service *server; /* for the functions of leasehold/testing.h */
     struct copy copies[STAGE_COPIES_MAX];
