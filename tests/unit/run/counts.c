@@ -26,6 +26,7 @@ const char *const count_names[COUNTS] = {
     [INTERRUPTS_AGAIN] = "a broken version interrupts the working one too often",
     [OLD_VERSION_RETURNS] = "a superseded Pod leads, although the newer version has a standby",
     [READY_WITHOUT_WORK] = "a Ready Pod is shown as the leader, but does not work",
+    [NO_LEADER] = "no Pod leads, although the server answers most requests",
     [NO_SERVICE] = "a working version could serve, but does not",
     [ROLLOUT_IS_STUCK] = "a good rollout does not complete",
 };

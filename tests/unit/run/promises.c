@@ -25,6 +25,7 @@ static void derive_bounds(struct promises *p)
     b->settle_ms = e->lease_duration_ns / NS_PER_MS;
     b->long_lease_ms = election_settings_long_lease_ns(e) / NS_PER_MS - renew_ms;
     b->failover_ms = lease_ms + 3 * retry_ms + load_ms + start_ms;
+    b->flaky_ms = lease_ms + 25 * retry_ms; /* by chance, failures in a row can look like an outage */
     b->trial_ms = load_ms + deadline_ms + 2 * renew_ms + 2 * retry_ms;
     b->rollout_ms = b->trial_ms + b->failover_ms;
     command_line_free(&line);
@@ -32,7 +33,7 @@ static void derive_bounds(struct promises *p)
 
 void promises_open(struct promises *p, struct cluster *k, long counts[COUNTS])
 {
-    *p = (struct promises){ .cluster = k, .counts = counts };
+    *p = (struct promises){ .cluster = k, .counts = counts, .flaky_ms = LONG_AGO };
     derive_bounds(p);
     for (int i = 0; i < VERSIONS_MAX; i++)
         p->versions[i] =
@@ -184,7 +185,7 @@ static bool has_standby(struct promises *p, int group)
         /* A candidate reads its Pod only when it receives a record, and a lost leader sends none. */
         int64_t other_ms = p->cluster->has_other_container ? pod->other.start_ms + pod->other_ready_ms + p->bounds.renew_ms : 0;
         int64_t since_ms = time_max(time_max(pod->node->struck_ms, pod->main.start_ms), other_ms);
-        bool has_settled = now(p) - since_ms >= p->bounds.settle_ms;
+        bool has_settled = now(p) - time_max(since_ms, p->flaky_ms) >= p->bounds.settle_ms;
 
         /* The lease of a lost leader begins for each candidate when it first sees the last record. */
         int64_t silent_ms = time_max(pod->node->struck_ms, p->groups[group].server_down_ms); /* a later outage strikes all alike */
@@ -370,7 +371,8 @@ static void check_endpoint(struct promises *p, const struct pod *pod)
     bool misleads = (is_endpoint(pod) && !works(pod)) || (hides_illness && !is_lost);
     bool awaits_successor = is_lost && count_leaders(p) < k->groups;
     bool has_just_returned = !is_lost && now(p) - pod->node->silent_ms < p->bounds.label_ms;
-    if (!misleads || awaits_successor || has_just_returned)
+    bool may_retry_patch = now(p) - p->flaky_ms < p->bounds.label_ms;
+    if (!misleads || awaits_successor || has_just_returned || may_retry_patch)
         h->misleads_ms = now(p);
     if (now(p) - h->misleads_ms > p->bounds.label_ms)
         fail(p, READY_WITHOUT_WORK, pod->name);
@@ -415,6 +417,26 @@ static void check_service(struct promises *p)
     p->broken_leads = broken_leads;
     if (now(p) - time_max(p->served_ms, p->event_ms) > (broken_leads ? p->bounds.trial_ms : p->bounds.failover_ms))
         fail(p, NO_SERVICE, "the cluster");
+}
+
+static bool has_leader(struct cluster *k)
+{
+    EACH_POD (pod, k)
+        if (group_of(pod) >= 0)
+            return true;
+    return false;
+}
+
+/* Chance decides which Pod leads on a flaky server, but one must, even if all of them yield. */
+static void check_leadership(struct promises *p, const struct pod *pod)
+{
+    struct cluster *k = p->cluster;
+    struct pod_history *h = history_of(p, pod);
+    bool stands_by = pod->copy->runs && !pod->is_deleted && cluster_reaches_server(k, pod->node);
+    if (!k->stage.failing_percent || has_leader(k) || !stands_by)
+        h->could_lead_ms = now(p);
+    if (now(p) - h->could_lead_ms > p->bounds.flaky_ms)
+        fail(p, NO_LEADER, pod->name);
 }
 
 static bool is_good_rollout(const struct promises *p)
@@ -481,16 +503,19 @@ void promises_check(struct promises *p, bool has_fault)
         p->disturbed_ms = now(p);
     if (k->is_server_down)
         p->event_ms = now(p);
+    if (k->stage.failing_percent)
+        p->event_ms = p->flaky_ms = now(p);
 
     follow_notes(p);
     EACH_POD (pod, k) {
         struct pod_history *h = history_of(p, pod);
         if (h->number != pod->number)
-            *h = (struct pod_history){ .number = pod->number, .group = -1 };
+            *h = (struct pod_history){ .number = pod->number, .group = -1, .could_lead_ms = now(p) };
         follow_health(p, pod);
         follow_term(p, pod);
         check_availability(p, pod);
         check_endpoint(p, pod);
+        check_leadership(p, pod);
     }
     check_completion(p);
     check_service(p);

@@ -14,6 +14,7 @@ struct bounds {
     int64_t settle_ms;     /* a candidate has caught up after its start or an outage */
     int64_t long_lease_ms; /* with --outlive, since the leader was last heard */
     int64_t failover_ms;   /* a standby serves after the last event */
+    int64_t flaky_ms;      /* any Pod leads on a flaky server */
     int64_t trial_ms;      /* a broken version has given way, and the next worker serves */
     int64_t rollout_ms;    /* a good rollout has made its next step */
 };
@@ -25,6 +26,7 @@ struct pod_history {
     bool was_available_early; /* on trial, with an excuse */
     int64_t passes_ms;        /* since when its worker passes the probes */
     int64_t misleads_ms;      /* since when it gets requests that it cannot serve */
+    int64_t could_lead_ms;    /* since when it stands by on a flaky server, while no Pod leads */
 };
 
 struct version_history {
@@ -57,6 +59,7 @@ struct promises {
     int64_t event_ms;      /* the last thing for which the candidates may need time */
     int64_t served_ms;     /* when all groups were last served, or could not be */
     int64_t disturbed_ms;  /* when a fault last lasted */
+    int64_t flaky_ms;      /* when the server last failed a share of the requests */
     uint64_t read_version; /* of the store */
     bool is_complete, broken_leads;
     struct group_history groups[STAGE_GROUPS_MAX];

@@ -3,7 +3,8 @@
  *
  *   test_run_lives [LIVES [FIRST_SEED]]
  *
- * Seeds from WARM_SEEDS on have --warm, and more outages. TRACE=SEED prints the story of that seed. */
+ * Seeds from WARM_SEEDS on have --warm, and more outages. Those from FLAKY_SEEDS on have a flaky server instead.
+ * TRACE=SEED prints the story of that seed. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -15,7 +16,7 @@
 
 #include "promises.h"
 
-enum { LIVES_DEFAULT = 30, WARM_SEEDS = 1000000, RELEASES_MAX = 4, FAULTS_AT_ONCE = 2, LIFE_MAX_MS = 1800 * SECOND };
+enum { LIVES_DEFAULT = 30, WARM_SEEDS = 1000000, FLAKY_SEEDS = 2000000, RELEASES_MAX = 4, FAULTS_AT_ONCE = 2, LIFE_MAX_MS = 1800 * SECOND };
 enum { READY_MAX_MS = 3 * SECOND, STOP_MAX_MS = 600, LINGER_MS = 100 * SECOND, LINGER_ONE_IN = 12 };
 
 enum fault { NO_FAULT = 0, CRASH, EVICTION, WORKER_IS_UNREADY, POWER_FAILS, CUT_FROM_ALL, CUT_FROM_SERVER, HANG, REFUSAL, FAULTS };
@@ -153,7 +154,7 @@ static bool has_fault(void)
     for (int i = 0; i < FAULTS_AT_ONCE; i++)
         if (life.strikes[i].fault)
             return true;
-    return false;
+    return k->stage.failing_percent > 0;
 }
 
 /* ---- time ---- */
@@ -283,7 +284,7 @@ static void choose_settings(void)
     k->has_other_container = one_in(3);
     k->has_startup_probe = one_in(2);
     k->healthy_after_ms = healthy_after_ms[below(4)];
-    k->is_warm = k->stage.seed >= WARM_SEEDS;
+    k->is_warm = k->stage.seed >= WARM_SEEDS && k->stage.seed < FLAKY_SEEDS;
     k->announces = k->is_warm && !one_in(4);
     life.old_manifests_in_4 = below(3) * below(3);
 
@@ -313,6 +314,35 @@ static void pass_outage(void)
     counts[FAULTS_BEGUN]++;
     set_fault(s, true);
     pass(ms + some_ms(20 * SECOND));
+}
+
+/* The server fails a share of the requests. The version that serves may lose its nodes, so that only Pods that yield are left. */
+static void pass_flaky_server(void)
+{
+    struct stage *s = &k->stage;
+    life.may_strike = false;
+    while (has_fault() && step())
+        continue;
+
+    s->failing_percent = one_in(2) ? 40 : 5 + below(35);
+    s->failing_status = one_in(2) ? 429 : 503;
+    s->refuses_watches = !one_in(4);
+    cluster_tell(k, "!!!! %d %% of the requests get %d%s", s->failing_percent, s->failing_status, s->refuses_watches ? ", no watch" : "");
+    counts[FAULTS_BEGUN]++;
+
+    bool loses_nodes = k->target->flaw && !one_in(4);
+    EACH_POD (pod, k)
+        if (loses_nodes && pod->version == life.promises.groups[0].serving)
+            pod->node->is_off = true;
+    life.may_strike = !loses_nodes;
+    pass(loses_nodes ? (int)life.promises.bounds.flaky_ms + 5 * SECOND : some_ms(80 * SECOND));
+
+    cluster_tell(k, "!!!! the server answers all requests again");
+    for (int i = 0; loses_nodes && i < NODES; i++)
+        k->nodes[i].is_off = false;
+    s->failing_percent = 0;
+    s->refuses_watches = false;
+    life.may_strike = true;
 }
 
 static void end_well(void)
@@ -349,6 +379,8 @@ static void live(unsigned seed)
         pass_rollout(one_in(3) ? below(12 * SECOND) : below(60 * SECOND));
         if (k->is_warm && one_in(2))
             pass_outage();
+        if (seed >= FLAKY_SEEDS && one_in(2))
+            pass_flaky_server();
     }
     if (!life.promises.is_broken)
         end_well();
@@ -388,6 +420,12 @@ static void warm_rollouts_keep_them_too(void **state)
 {
     (void)state;
     live_from(WARM_SEEDS);
+}
+
+static void a_flaky_server_breaks_no_promise(void **state)
+{
+    (void)state;
+    live_from(FLAKY_SEEDS);
 }
 
 /* A change of the model or of the timing gives these seeds other lives. The mutations show whether they still have their effect. */
@@ -484,6 +522,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(rare_lives_keep_them_too),
         cmocka_unit_test(old_pods_do_not_follow_an_evicted_new_leader),
         cmocka_unit_test(a_tried_version_leaves_the_slot_of_a_lost_leader),
+        cmocka_unit_test(a_flaky_server_breaks_no_promise),
     };
     lives = argc > 1 ? (unsigned)strtoul(argv[1], NULL, 10) : LIVES_DEFAULT;
     first_seed = argc > 2 ? (unsigned)strtoul(argv[2], NULL, 10) : 0;
