@@ -31,7 +31,7 @@ class Addresses(World):
         if os.getuid() != 0:
             pytest.skip("needs root")
         super().setUp()
-        self.start_dev()
+        self.start_dev("--allow-host", "api.test")
         self.environment["RESOLV_MULTI"] = "on"
         self.namespace = new_namespace()
         self.addCleanup(os.close, self.namespace)

@@ -146,8 +146,6 @@ class Proxy(contextlib.AbstractContextManager["Proxy"]):
         """The requests that are not rejected."""
         while True:
             head = await reader.readuntil(b"\r\n\r\n")
-            if self.reads_plain_requests:  # `leasehold dev` rejects other names
-                head = re.sub(rb"\nHost: [^\r]*", b"\nHost: localhost", head)
             length = re.search(rb"(?i)\ncontent-length: *(\d+)", head)
             request = head + await reader.readexactly(int(length[1]) if length else 0)
             if random.random() < self.rejects:
