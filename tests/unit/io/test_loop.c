@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/eventfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -230,6 +231,44 @@ static void a_forked_child_may_free_its_copy(void **state)
     close(pipes[1]);
 }
 
+/* The copy stands for that of a forked child. */
+static void a_file_that_outlives_its_descriptor_and_watch_is_ignored(void **state)
+{
+    struct loop *loop = *state;
+    struct loop_watch *old, *next;
+    int fd = eventfd(1, 0), copy = dup(fd), quiet = eventfd(0, 0);
+    assert_int_equal(loop_watch_new(loop, fd, EPOLLIN, on_fd, "old", &old), 0);
+    close(fd);
+    loop_watch_free(loop, old);
+    assert_int_equal(loop_watch_new(loop, quiet, EPOLLIN, on_fd, "next", &next), 0);
+
+    assert_int_equal(loop_dispatch(loop), 0);
+    bool spins = readable(loop, 0);
+    loop_watch_free(loop, next);
+    close(copy);
+    close(quiet);
+    assert_string_equal(trace, "");
+    assert_false(spins);
+}
+
+static void the_watch_of_a_closed_descriptor_leaves_its_number_alone(void **state)
+{
+    struct loop *loop = *state;
+    struct loop_watch *old, *next;
+    int fd = eventfd(0, 0);
+    assert_int_equal(loop_watch_new(loop, fd, EPOLLIN, on_fd, "old", &old), 0);
+    close(fd);
+    assert_int_equal(eventfd(1, 0), fd);
+    assert_int_equal(loop_watch_new(loop, fd, EPOLLIN, on_fd, "next", &next), 0);
+    loop_watch_free(loop, old);
+
+    assert_int_equal(loop_dispatch(loop), 0);
+    assert_int_equal(loop_dispatch(loop), 0);
+    loop_watch_free(loop, next);
+    close(fd);
+    assert_string_equal(trace, "next next ");
+}
+
 static void a_bad_descriptor_is_refused(void **state)
 {
     struct loop *loop = *state;
@@ -250,6 +289,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_watch_freed_in_a_callback_is_not_called, fresh, done),
         cmocka_unit_test_setup_teardown(any_thread_may_wake, fresh, done),
         cmocka_unit_test_setup_teardown(a_forked_child_may_free_its_copy, fresh, done),
+        cmocka_unit_test_setup_teardown(a_file_that_outlives_its_descriptor_and_watch_is_ignored, fresh, done),
+        cmocka_unit_test_setup_teardown(the_watch_of_a_closed_descriptor_leaves_its_number_alone, fresh, done),
         cmocka_unit_test_setup_teardown(a_bad_descriptor_is_refused, fresh, done),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
