@@ -6,8 +6,8 @@ import pytest
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--real", action="store_true", help="copies.py: use kube-apiserver and etcd of tests/interop")
-    parser.addoption("--rounds", type=int, default=6, help="copies.py: faults in each test")
-    parser.addoption("--seed", type=int, default=1, help="copies.py: seed of the faults")
+    parser.addoption("--rounds", type=int, default=6, help="copies.py: faults in each test; busy_host.py: seeds")
+    parser.addoption("--seed", type=int, default=1, help="copies.py: seed of the faults; busy_host.py: the first seed")
 
 
 @pytest.fixture(autouse=True)

@@ -60,7 +60,7 @@ class Proxy(contextlib.AbstractContextManager["Proxy"]):
         self.passed = 0  # bytes, both ways
         self.client_sent_at = 0.0
         self.next_server = self.age = 0
-        self.tls: tuple[ssl.SSLContext, ssl.SSLContext] | None = None
+        self.tls: tuple[ssl.SSLContext, ssl.SSLContext | None] | None = None  # towards the client, and the server
         self.reads_plain_requests = False  # as read_requests(), without TLS
         self.free_at = {True: 0.0, False: 0.0}
         self.heal()
