@@ -2,8 +2,8 @@
 # Builds the Debian packages of `make package` (library, -dev, tools) in build/package.
 #
 # With a static binary, it also builds the other files of `make release`: an archive with this binary, its manual and its licences, an archive
-# with the sources, a software bill of materials (SBOM), and the files of the image, beside the binary. With the binary of cross.sh, it adds an
-# archive for that architecture, and the image for both.
+# with the sources, a software bill of materials (SBOM), and the files of the image, beside the binary. With a second binary, it adds an
+# archive for its architecture, and the image for both.
 #
 # Usage: package.sh [STATIC-BINARY [CROSS-BINARY ARCHITECTURE]]
 set -eu
@@ -49,7 +49,7 @@ mkdir -p "$root/share/doc/leasehold/linked"
 libraries=$(sed -n 's/^LEASEHOLD_STATIC:[A-Z]*=//p' "$(dirname "$static")/CMakeCache.txt")
 cp "$libraries/licences"/* "$root/share/doc/leasehold/linked/"
 for package in libjansson-dev libyaml-dev libevent-dev libc6-dev; do
-    cp "/usr/share/doc/$package/copyright" "$root/share/doc/leasehold/linked/$package"
+    cp "${static%/*}/packages/usr/share/doc/$package/copyright" "$root/share/doc/leasehold/linked/$package"
 done
 
 archive()
@@ -77,7 +77,7 @@ for package in "$out"/*.deb; do
     dpkg-deb -x "$package" "$shipped"
 done
 packaging/sbom.py "$version" "$shipped/usr/bin/leasehold" "$shipped"/usr/lib/*/libleasehold.so."$version" \
-    "$shipped"/usr/lib/*/libleasehold-testing.so."$version" --static "$root/bin/leasehold" "$libraries/sources.txt" \
+    "$shipped"/usr/lib/*/libleasehold-testing.so."$version" --static "$static" "$libraries/sources.txt" \
     ${cross:+"$cross" "$other"} >"$out/leasehold-$version.cdx.json"
 
 for binary in "$static" ${cross:+"$cross"}; do

@@ -3,12 +3,15 @@
 # package lists of its own in ${XDG_CACHE_HOME:-~/.cache}/leasehold/static/apt, and changes nothing in the system. It updates these lists if
 # they are older than ten minutes.
 #
-# Usage: source-apt.sh SUITE apt-get|apt-cache ARGUMENT...
+# Usage: source-apt.sh SUITE[/ARCHITECTURE] apt-get|apt-cache ARGUMENT...    with ARCHITECTURE: for its binary packages instead
 set -eu
 
-suite=$1
+case $1 in
+*/*) suite=${1%/*} machine=${1#*/} type=deb ;;
+*) suite=$1 machine=$(dpkg --print-architecture) type=deb-src ;;
+esac
 here=$(. /etc/os-release && echo "${VERSION_CODENAME:-$suite}")
-apt=${XDG_CACHE_HOME:-$HOME/.cache}/leasehold/static/apt/$suite
+apt=${XDG_CACHE_HOME:-$HOME/.cache}/leasehold/static/apt/$1
 shift
 mkdir -p "$apt/lists/partial" "$apt/archives/partial" "$apt/sources"
 
@@ -17,6 +20,8 @@ run()
     program=$1
     shift
     "$program" -qq -o Dir::Etc::sourcelist=/dev/null -o Dir::Etc::sourceparts="$apt/sources" -o Dir::State::lists="$apt/lists" \
+        -o APT::Architecture="$machine" -o APT::Architectures="$machine" -o Dir::State::status=/dev/null \
+        -o Dir::Etc::preferences=/dev/null -o Dir::Etc::preferencesparts=/dev/null -o APT::Default-Release= \
         -o Dir::Cache="$apt" -o APT::Sandbox::User="$(id -un)" "$@"
 }
 
@@ -24,13 +29,13 @@ run()
 translate()
 {
     rm -f "$apt/sources"/*
-    cat /etc/apt/sources.list /etc/apt/sources.list.d/*.list 2>/dev/null | sed -n 's/^deb /deb-src /p' | grep debian | grep -v -e -backports |
+    cat /etc/apt/sources.list /etc/apt/sources.list.d/*.list 2>/dev/null | sed -n "s/^deb /$type /p" | grep debian | grep -v -e -backports |
         sed "s/\b$here\b/$suite/g" >"$apt/all" || true
     grep -e -security "$apt/all" >"$apt/sources/1.list" || true
     grep -v -e -security "$apt/all" >"$apt/sources/2.list" || true
     for list in /etc/apt/sources.list.d/*.sources; do
         grep -q debian-archive "$list" 2>/dev/null || continue
-        sed -e 's/^Types:.*/Types: deb-src/' -e "/^Suites:/{s/ [a-z]*-backports[a-z-]*//g; s/\b$here\b/$suite/g}" "$list"
+        sed -e "s/^Types:.*/Types: $type/" -e "/^Suites:/{s/ [a-z]*-backports[a-z-]*//g; s/\b$here\b/$suite/g}" "$list"
         echo
     done >"$apt/all"
     awk -v RS= -v ORS='\n\n' '/Suites:[^\n]*-security/' "$apt/all" >"$apt/sources/1.sources"
@@ -44,7 +49,7 @@ exec 9>"$apt/lock"
 flock 9 # another build may update the same lists
 if [ -z "$(find "$apt/updated" -mmin -10 2>/dev/null)" ]; then
     translate
-    run apt-get update >&2
+    run apt-get update --error-on=any >&2
     : >"$apt/updated"
 fi
 exec 9>&-

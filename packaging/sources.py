@@ -5,8 +5,8 @@
     sources.py update [FILE]        pins the newest OpenSSL and libcurl in FILE, which is packaging/sources.txt by default
 
 packaging/sources.txt pins the versions of OpenSSL and libcurl, and names their Debian suite. vendor/jansson and vendor/libyaml are the files
-in the Rust crate, and are compared with the same suite. The other libraries come from the -dev packages of the machine that builds, and are
-compared with the suite of that machine."""
+in the Rust crate, and are compared with the same suite. The wheel's jansson and libyaml come from the machine that builds, and are
+compared with the suite of that machine. The other libraries of the static binary need no check: static.sh takes the newest for each build."""
 from __future__ import annotations
 
 import functools
@@ -21,7 +21,7 @@ from typing import Optional
 HERE = pathlib.Path(__file__).resolve().parent
 PINS = HERE / "sources.txt"
 VENDOR = HERE.parent / "bindings/rust/leasehold-sys/vendor"
-INSTALLED = {"jansson": "libjansson-dev", "libyaml": "libyaml-dev", "libevent": "libevent-dev", "glibc": "libc6-dev"}
+INSTALLED = {"jansson": "libjansson-dev", "libyaml": "libyaml-dev"}
 
 
 def compare(one: str, other: str) -> int:

@@ -39,6 +39,8 @@ def assert_names_its_libraries(archive: pathlib.Path) -> str:
         assert text.format(packages[name]["version"].partition("-")[0]).encode() in binary, name
         assert packages[name]["licenses"], name
 
+    assert packages["libc6-dev"]["version"].startswith("2.41-"), "not the glibc of Debian 13"
+
     # OpenSSL keeps the command with which it was compiled.
     compiler = re.search(rb"compiler: [^\0]*-DOPENSSL[^\0]*", binary)[0]
     assert b"-fstack-protector-strong" in compiler and b"-D_FORTIFY_SOURCE=" in compiler, compiler
