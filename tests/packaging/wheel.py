@@ -7,10 +7,15 @@ The libraries are only hidden, in a mount namespace: this machine keeps them."""
 from __future__ import annotations
 
 import os
+import pathlib
+import re
+import socket
 import subprocess
 import sys
 
-from outside import run
+from fips import CAUSE, CONFIGURATIONS
+from outside import LIMIT_S, run
+from support.process import wait_for
 from support.skips import skip
 from python import PROGRAM, Project
 
@@ -34,6 +39,19 @@ class Wheel(Project):
                 self.must(*hidden, python, "-c", f"import ctypes; ctypes.CDLL('{library}')")
         self.assert_leads(f"{' '.join(hidden)} {python} {program}")
         self.check_project(python)
+        self.check_fips(python, program)
+
+    def check_fips(self, python: pathlib.Path, program: pathlib.Path) -> None:
+        """OpenSSL fails before it sends anything, so an open port will do as the server."""
+        configuration, log = self.folder / "fips.cnf", self.folder / "fips.log"
+        configuration.write_text(CONFIGURATIONS["property"])
+        with socket.create_server(("127.0.0.1", 0)) as server, log.open("w") as file:
+            environment = {"OPENSSL_CONF": str(configuration), "LEASEHOLD_SERVER": f"https://127.0.0.1:{server.getsockname()[1]}", "HOME": str(self.folder)}
+            with subprocess.Popen([python, program], env=environment, stderr=file) as process:
+                try:
+                    wait_for(lambda: re.search(CAUSE, log.read_text()), "the cause in the log", LIMIT_S)
+                finally:
+                    process.kill()
 
 
 if __name__ == "__main__":
