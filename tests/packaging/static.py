@@ -10,6 +10,7 @@ import fcntl
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 import socket
@@ -21,7 +22,9 @@ import tempfile
 import threading
 import unittest
 
+from fips import CAUSE, CONFIGURATIONS
 from support.server import DevServer
+from support.process import wait_for
 
 FRONT = pathlib.Path(__file__).resolve().parents[1] / "tls_front.py"
 NAME = b"\x03api\x07example"
@@ -120,6 +123,21 @@ class Static(unittest.TestCase):
         self.assertNotIn("NEEDED", listed)
         self.assertNotIn("INTERP", listed)
 
+    def test_its_libraries_are_the_packages_beside_it(self):
+        """The bill of materials lists these packages, but the linker could also find the libraries of this machine."""
+        build = pathlib.Path(LEASEHOLD).parent
+        loaded = {(build / name).resolve() for name in re.findall(r"^LOAD (.*)$", (build / "leasehold.map").read_text(), re.M)}
+        for name in ("libc.a", "rcrt1.o", "libjansson.a", "libyaml.a", "libevent_core.a", "libevent_extra.a"):
+            self.assertEqual({path.parents[3] for path in loaded if path.name == name}, {build / "packages"}, name)
+
+    def test_the_keeper_is_locked_with_room_to_grow(self):
+        """The usual limit is 8 MiB, and a container lacks the capability to lock more."""
+        limited = ["prlimit", f"--memlock={7 << 20}", "setpriv", "--bounding-set=-ipc_lock", "--inh-caps=-ipc_lock", LEASEHOLD]
+        options = {"env": self.by_tls(), "capture_output": True, "text": True, "timeout": PATIENCE}
+        keeper = subprocess.run([*limited, "run", "group", "--", "sh", "-c", "cat /proc/$PPID/status"], check=True, **options).stdout
+        self.assertGreater(int(re.search(r"VmLck:\s*(\d+) kB", keeper)[1]), 2048)
+        self.assertRegex(subprocess.run([*limited, "doctor", "group"], **options).stdout, r"(?m)^ok +memory")
+
     def test_version(self):
         result = self.run_here("--version")
         self.assertEqual(result.returncode, 0, result.stderr)
@@ -158,6 +176,40 @@ class Static(unittest.TestCase):
         front = self.spawn(sys.executable, FRONT, "serve", "--backend", f"127.0.0.1:{port}", "--certificate",
                            self.certificates / "server.pem", "--key", self.certificates / "server.key", "--rewrite-host", *more)
         return front.stdout.readline().strip()
+
+    def by_tls(self):
+        """Starts a server with TLS, and returns the environment for a client outside of the root."""
+        return {"PATH": os.environ["PATH"], "LEASEHOLD_SERVER": f"https://127.0.0.1:{self.front(self.start_dev())}",
+                "LEASEHOLD_CERTIFICATE_AUTHORITY": str(self.certificates / "ca.pem")}
+
+    def assert_explains_fips(self, environment):
+        """Both commands name the cause. With the remedy in the log, the worker starts, and has its own configuration."""
+        options = {"env": environment, "capture_output": True, "text": True, "timeout": PATIENCE}
+        report = " ".join(subprocess.run([LEASEHOLD, "doctor", "group"], **options).stdout.split())
+        self.assertRegex(report, f"fail tls:? {CAUSE}")
+
+        log = self.root / "log"
+        with log.open("w") as file, subprocess.Popen([LEASEHOLD, "run", "group", "--", "true"], env=environment, stderr=file) as run:
+            try:
+                remedy = wait_for(lambda: re.search(f"{CAUSE}.*`(.*) leasehold run GROUP (.*) CMD`", log.read_text()), "the remedy")
+            finally:
+                run.terminate()
+        worker = subprocess.run(["env", remedy[1], LEASEHOLD, "run", "group", *remedy[2].split(), "sh", "-c", "echo ${OPENSSL_CONF-unset}"], **options)
+        self.assertEqual(worker.stdout.strip(), environment.get("OPENSSL_CONF", "unset"), worker.stderr)
+
+    def test_fips_by_a_variable(self):
+        environment = {**self.by_tls(), "OPENSSL_CONF": str(self.root / "fips.cnf")}
+        for name, text in CONFIGURATIONS.items():
+            with self.subTest(name):
+                (self.root / "fips.cnf").write_text(text)
+                self.assert_explains_fips(environment)
+
+    def test_fips_by_the_file_of_the_image(self):
+        environment = self.by_tls()
+        (self.root / "etc" / "openssl.cnf").write_text(CONFIGURATIONS["property"])
+        subprocess.run(["mount", "--bind", self.root / "etc", "/etc/ssl"], check=True)
+        self.addCleanup(subprocess.run, ["umount", "/etc/ssl"], check=True)
+        self.assert_explains_fips(environment)
 
     def test_tls_with_a_client_certificate(self):
         port = self.front(self.start_dev(), "--client-ca", self.certificates / "ca.pem")
