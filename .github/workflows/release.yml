@@ -12,7 +12,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     permissions:
-      contents: write # to create the release, and the tag of the Go module
+      contents: write # to create the release
     container:
       image: debian:12
       options: --privileged # for buildah
@@ -25,6 +25,7 @@ jobs:
       - run: apt-get -q update && apt-get -q install -y --no-install-recommends ca-certificates gh git make skopeo
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
+          fetch-depth: 0 # with all tags: publish.sh checks that of the Go module
           persist-credentials: false
       - name: Trust the checkout, which another user owns
         run: git config --system --add safe.directory "$PWD"
@@ -42,10 +43,9 @@ jobs:
           REGISTRY_PASSWORD: ${{ secrets.REGISTRY_PASSWORD }}
         run: printenv REGISTRY_PASSWORD | skopeo login --username "$REGISTRY_USER" --password-stdin "${REGISTRY%%/*}"
       - run: packaging/publish.sh "$TAG"
-      - name: Attach the files, tag the Go module, and publish the draft
+      - name: Attach the files, and publish the draft
         env:
           GH_TOKEN: ${{ github.token }}
         run: |
           gh release upload "$TAG" --clobber build/package/*
-          git -c credential.helper='!gh auth git-credential' push origin "HEAD:refs/tags/bindings/go/$TAG"
           gh release edit "$TAG" --draft=false
