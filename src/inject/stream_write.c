@@ -29,7 +29,10 @@ static bool write_string(yaml_emitter_t *out, const char *text, size_t size)
 {
     if (text[0] == TREE_VERBATIM)
         return write_verbatim(out, text);
-    if (!tree_is_plain_text(text))
+
+    /* libyaml would end a line with one of these, and kubectl would not see a --- after it. */
+    bool has_unicode_break = strstr(text, "\u2028") || strstr(text, "\u2029");
+    if (has_unicode_break || !tree_is_plain_text(text))
         return write_scalar(out, NULL, text, size, YAML_DOUBLE_QUOTED_SCALAR_STYLE);
     return write_scalar(out, NULL, text, size, strchr(text, '\n') ? YAML_LITERAL_SCALAR_STYLE : YAML_PLAIN_SCALAR_STYLE);
 }

@@ -17,7 +17,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--no-peers", action="store_true", help="use `leasehold dev` and recorded answers in place of kube-apiserver and kubectl")
     parser.addoption("--record", action="store_true", help="write the recorded answers of kube-apiserver and kubectl anew")
     parser.addoption("--keep", action="store_true", help="keep the server's folder, with logs and stamps")
-    parser.addoption("--random-seed", type=int, help="stages.py, same_writes.py: seed of the faults or writes")
+    parser.addoption("--random-seed", type=int, help="stages.py, same_writes.py, inject_saved.py: seed of the faults, writes or files")
     parser.addoption("--faults", type=int, default=8, help="stages.py: number of random faults")
     parser.addoption("--objects", type=int, default=500, help="same_writes.py: number of objects")
     parser.addoption("--all-rounds", action="store_true", help="mixed_fleets.py: four outages in place of one")

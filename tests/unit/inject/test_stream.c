@@ -59,6 +59,31 @@ static void json_and_several_documents(void **state)
     passes("{\"a\": 1}\n---\n# empty\n---\nb: 2\r\n", "a: 1\n---\nb: 2\n");
 }
 
+static void line_ends_are_kubectls(void **state)
+{
+    (void)state;
+    passes("a: |\n  b", "a: |\n  b\n");
+    passes("a: |-\n  b", "a: b\n");
+    passes("a: |+\r\n  b\r", "a: |\n  b\n");
+    passes("a: |\r\r\n  b\r\r\n  c", "a: |\n  b\n  c\n");
+    passes("- \"a\\nb\\L\"\n- \"a\\nb\\P\"\n- \"a\\nb\\N\"\n", NULL);
+}
+
+static void utf16_is_decoded_or_rejected(void **state)
+{
+    static const uint16_t text[] = { 0xfeff, '|', '\n', ' ', 0xe9, 0xd83d, 0xde00 };
+    char message[MESSAGE_MAX];
+    (void)state;
+    json_t *documents = stream_read((const char *)text, sizeof text, message);
+    assert_string_equal(json_string_value(json_array_get(documents, 0)), "\u00e9\U0001f600\n");
+    json_decref(documents);
+
+    for (size_t cut = 1; cut <= 3; cut++) {
+        assert_null(stream_read((const char *)text, sizeof text - cut, message));
+        assert_non_null(strstr(message, "save the input as UTF-8"));
+    }
+}
+
 static void merges_are_kubectls(void **state)
 {
     (void)state;
@@ -103,6 +128,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(types_stay),
         cmocka_unit_test(json_and_several_documents),
+        cmocka_unit_test(line_ends_are_kubectls),
+        cmocka_unit_test(utf16_is_decoded_or_rejected),
         cmocka_unit_test(merges_are_kubectls),
         cmocka_unit_test(errors_name_the_place),
         cmocka_unit_test(limits),
