@@ -28,10 +28,11 @@ static void programs_of_a_raised_process_keep_a_low_priority(void **state)
         if (elector == 0) {
             sched_setscheduler(0, policies[i], &(struct sched_param){ 0 });
             setpriority(PRIO_PROCESS, 0, 3);
+            int low = getpriority(PRIO_PROCESS, 0); /* under `nice`, an ordinary user keeps the value that the test began with */
             priority_raise(true);
             pid_t program = fork();
             if (program == 0)
-                _exit(getpriority(PRIO_PROCESS, 0) == 3 && sched_getscheduler(0) == policies[i] ? 7 : 8);
+                _exit(getpriority(PRIO_PROCESS, 0) == low && sched_getscheduler(0) == policies[i] ? 7 : 8);
             _exit(exit_code(program));
         }
         assert_int_equal(exit_code(elector), 7);
