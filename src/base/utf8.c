@@ -36,6 +36,16 @@ size_t utf8_decode(const char *text, uint32_t *ret)
     return size;
 }
 
+size_t utf8_encode(uint32_t c, char *ret)
+{
+    static const unsigned char first[] = { [2] = 0xc0, [3] = 0xe0, [4] = 0xf0 };
+    size_t size = 1U + (c >= 0x80) + (c >= 0x800) + (c >= 0x10000);
+    for (size_t i = size - 1; i > 0; i--, c >>= 6)
+        ret[i] = (char)(0x80 | (c & 0x3f));
+    ret[0] = (char)(first[size] | c);
+    return size;
+}
+
 bool utf8_is_valid(const char *text)
 {
     uint32_t c;

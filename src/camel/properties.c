@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/ascii.h"
+#include "base/utf8.h"
 
 static const char blanks[] = " \t\f\r";
 
@@ -63,26 +64,6 @@ static int hex4(const char *text, uint32_t *ret)
     return 0;
 }
 
-static char *put_utf8(char *to, uint32_t c)
-{
-    if (c < 0x80) {
-        *to++ = (char)c;
-    } else if (c < 0x800) {
-        *to++ = (char)(0xc0 | c >> 6);
-        *to++ = (char)(0x80 | (c & 0x3f));
-    } else if (c < 0x10000) {
-        *to++ = (char)(0xe0 | c >> 12);
-        *to++ = (char)(0x80 | (c >> 6 & 0x3f));
-        *to++ = (char)(0x80 | (c & 0x3f));
-    } else {
-        *to++ = (char)(0xf0 | c >> 18);
-        *to++ = (char)(0x80 | (c >> 12 & 0x3f));
-        *to++ = (char)(0x80 | (c >> 6 & 0x3f));
-        *to++ = (char)(0x80 | (c & 0x3f));
-    }
-    return to;
-}
-
 /* Decodes the character after "\u". Characters above U+FFFF consist of two such escapes. Returns the text after them, or NULL if they are
  * not valid. */
 static const char *decode_unicode(const char *from, char **to)
@@ -97,7 +78,7 @@ static const char *decode_unicode(const char *from, char **to)
         c = 0x10000 + ((c - 0xd800) << 10) + (low - 0xdc00);
         from += 6;
     }
-    *to = put_utf8(*to, c ? c : 0x7f); /* a string cannot have NUL; a setting rejects DEL, too */
+    *to += utf8_encode(c ? c : 0x7f, *to); /* a string cannot have NUL; a setting rejects DEL, too */
     return from;
 }
 
