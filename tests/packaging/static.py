@@ -187,6 +187,7 @@ class Static(unittest.TestCase):
         options = {"env": environment, "capture_output": True, "text": True, "timeout": PATIENCE}
         report = " ".join(subprocess.run([LEASEHOLD, "doctor", "group"], **options).stdout.split())
         self.assertRegex(report, f"fail tls:? {CAUSE}")
+        self.assertNotIn("https port", report)
 
         log = self.root / "log"
         with log.open("w") as file, subprocess.Popen([LEASEHOLD, "run", "group", "--", "true"], env=environment, stderr=file) as run:
