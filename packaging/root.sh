@@ -22,6 +22,8 @@ for file in /etc/apt/sources.list.d/debian.sources /etc/apt/sources.list; do
 done
 here=$(. /etc/os-release && echo "${VERSION_CODENAME:-$suite}")
 [ -z "$mirrors" ] || sed "s/\b$here\b/$suite/g" "$mirrors" >"$sources"
+# sid has no suites of updates, so keep only the first mirror.
+[ -z "$mirrors" ] || [ "$suite" != sid ] || sed -i '/^Suites:/,$ { s/^Suites:.*/Suites: sid/; /^$/q; }' "$sources"
 mmdebstrap --quiet --variant=minbase --aptopt="$options" "$suite" "$archive.$$" ${mirrors:+"$sources"} --format=tar >&2
 mv "$archive.$$" "$archive"
 echo "$archive"
