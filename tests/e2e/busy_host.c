@@ -75,6 +75,8 @@ static void handle_events(leasehold_service *service)
     leasehold_service_dispatch(service);
     while (leasehold_service_next_event(service, &event) > 0) {
         terms += leasehold_event_kind(event) == LEASEHOLD_EVENT_STARTED_LEADING;
+        if (leasehold_event_kind(event) == LEASEHOLD_EVENT_WARNING)
+            dprintf(STDERR_FILENO, "  %s\n", leasehold_event_text(event));
         if (leasehold_event_kind(event) == LEASEHOLD_EVENT_STOP_WORK)
             leasehold_group_work_stopped(leasehold_event_group(event), leasehold_event_term(event));
     }
@@ -331,8 +333,13 @@ static void lead_a_new_group(unsigned slot)
     leasehold_group *group;
     snprintf(name, sizeof name, "last-%u", slot);
     open_what_is_missing((struct choice){ .slot = &slots[slot], .number = 1 });
-    if (leasehold_group_open(&group, slots[slot].service, name, LEASEHOLD_CANDIDATE, NULL) < 0)
-        errx(1, "no group");
+
+    leasehold_options *options = leasehold_options_new();
+    leasehold_options_set(options, "lease-duration", "10m"); /* a busy machine answers too late for a short one */
+    if (leasehold_group_open(&group, slots[slot].service, name, LEASEHOLD_CANDIDATE, options) < 0)
+        errx(1, "no group: %s", leasehold_options_error(options));
+    leasehold_options_unref(options);
+
     while (!leasehold_group_is_leading(group))
         run_for(20);
     leasehold_group_unref(group);

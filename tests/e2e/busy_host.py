@@ -71,7 +71,7 @@ class Server(contextlib.ExitStack):
 
 
 def play(folder, seed, steps, end):
-    """Returns the last line of the host's log."""
+    """Returns the last line of the host's log that is no warning."""
     kubeconfig, log = folder / f"{seed}.json", folder / f"{seed}.log"
     with Server(folder) as server, log.open("w") as errors:
         cluster = {"server": f"https://{'localhost' if seed % 3 == 0 else '127.0.0.1'}:{server.line.port}", "certificate-authority": "ca.pem"}
@@ -86,7 +86,7 @@ def play(folder, seed, steps, end):
                 else:
                     server.behave(words[0])
     assert host.returncode == 0, f"seed {seed} ends with {host.returncode}:\n{log.read_text()[-7000:]}"
-    return log.read_text().splitlines()[-1]
+    return [line for line in log.read_text().splitlines() if not line.startswith(" ")][-1]
 
 
 def play_seed(folder, seed):
