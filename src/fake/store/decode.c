@@ -2,6 +2,7 @@
  * real server, it keeps unknown members of a Lease's spec, and of kinds that it does not check. */
 #include "base/append.h"
 #include "fake/store/internal.h"
+#include "wire/object.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -71,7 +72,7 @@ static json_t *decode_text_map(struct decoding *d, const char *name, const json_
 
     if (!json_is_object(value))
         return wrong_type(d, name, value, "map[string]string");
-    json_t *map = store_must(json_object());
+    json_t *map = store_must(object_new());
     json_object_foreach((json_t *)(uintptr_t)value, key, item)
     {
         if (json_is_null(item)) { /* Go reads null as the empty string */
@@ -178,7 +179,7 @@ static json_t *decode_message(struct decoding *d, const struct schema_field *f, 
 {
     if (value && !json_is_null(value) && !json_is_object(value))
         return wrong_type(d, f->name, value, "object");
-    json_t *to = store_must(json_object());
+    json_t *to = store_must(object_new());
     d->inside = f;
     int failed = decode_members(d, f->message, value, to);
     d->inside = NULL; /* no checked object contains another checked object */
@@ -311,7 +312,7 @@ json_t *store_decode(const struct store_type *t, const json_t *body, json_t **re
     if (check_kind(&d, body) < 0)
         return NULL;
     json_t *canonical = t->is_other_form ? store_event_stored(body) : json_incref((json_t *)(uintptr_t)body);
-    json_t *object = store_must(json_object());
+    json_t *object = store_must(object_new());
     store_set(object, "kind", json_string(t->info.kind));
     store_set(object, "apiVersion", json_string(t->is_other_form ? "v1" : t->info.api_version));
     int failed = t->message->is_checked ? decode_checked(&d, canonical, object) : decode_unchecked(&d, canonical, object);

@@ -1,5 +1,6 @@
 /* An Event is stored once, in its v1 form. events.k8s.io/v1 shows the same object with other names for some members. */
 #include "fake/store/internal.h"
+#include "wire/object.h"
 
 #include <string.h>
 
@@ -15,7 +16,7 @@ static json_t *convert(const json_t *object, bool to_newer)
 {
     const char *name;
     json_t *value;
-    json_t *converted = store_must(json_object());
+    json_t *converted = store_must(object_new());
 
     json_object_foreach((json_t *)(uintptr_t)object, name, value)
     {

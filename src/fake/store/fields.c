@@ -2,6 +2,7 @@
 
 #include "base/append.h"
 #include "fake/store/internal.h"
+#include "wire/object.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,7 +23,7 @@ static json_t *unless_empty(json_t *set)
 
 static json_t *leaf(void)
 {
-    return store_must(json_object());
+    return store_must(object_new());
 }
 
 /* Makes the node itself a field of the set, see fields.h. A node without members already is one. Takes ownership of the node, and returns
@@ -49,7 +50,7 @@ static char *item_node(const char *key, const json_t *item)
         store_must(key[0] != '\0' ? json_pack("{s:O?}", key, json_object_get(item, key)) : json_incref((json_t *)(uintptr_t)item));
     char *node = NULL;
 
-    char *text = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
+    char *text = object_format(value, JSON_COMPACT | JSON_ENCODE_ANY);
     BUG_UNLESS(text && asprintf(&node, "%s:%s", key[0] != '\0' ? "k" : "v", text) > 0);
     free(text);
     json_decref(value);
@@ -78,7 +79,7 @@ static json_t *members(const struct schema_message *message, const json_t *objec
 
 static json_t *items(const struct schema_field *field, const json_t *list, bool is_compared, const json_t *other)
 {
-    json_t *set = store_must(json_object()), *item;
+    json_t *set = store_must(object_new()), *item;
     size_t i;
 
     json_array_foreach((json_t *)(uintptr_t)list, i, item)
@@ -105,7 +106,7 @@ static bool is_map(const struct schema_field *field)
 
 static json_t *members(const struct schema_message *message, const json_t *object, bool is_compared, const json_t *other)
 {
-    json_t *set = store_must(json_object()), *value;
+    json_t *set = store_must(object_new()), *value;
     const char *name;
 
     json_object_foreach((json_t *)(uintptr_t)object, name, value)
@@ -214,7 +215,7 @@ static json_t *combine(enum operation operation, const json_t *a, const json_t *
 
 static json_t *combine_members(enum operation operation, const json_t *a, const json_t *b)
 {
-    json_t *set = store_must(json_object()), *node, *fields;
+    json_t *set = store_must(object_new()), *node, *fields;
     const char *name;
 
     json_object_foreach((json_t *)(uintptr_t)a, name, node)
@@ -286,7 +287,7 @@ static void append_part(char name[NAME_BYTES], const char *node)
         json_t *identity = json_loads(rest, 0, NULL);
         json_object_foreach(identity, key, value)
         {
-            char *text = json_dumps(value, JSON_ENCODE_ANY);
+            char *text = object_format(value, JSON_ENCODE_ANY);
             BUG_UNLESS(text);
             append_text(name, NAME_BYTES, "%s%s=%s", separator, key, text);
             separator = ",";
@@ -397,7 +398,7 @@ static json_t *drop_items(const struct schema_field *field, const json_t *list, 
 
 static json_t *drop(const struct schema_message *message, const json_t *object, const json_t *fields)
 {
-    json_t *rest = store_must(json_object()), *value;
+    json_t *rest = store_must(object_new()), *value;
     const char *name;
 
     json_object_foreach((json_t *)(uintptr_t)object, name, value)

@@ -1,6 +1,7 @@
 #include "fake/store/managers.h"
 
 #include "fake/store/fields.h"
+#include "wire/object.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -168,9 +169,9 @@ void store_managers_create(const struct store_call *c, json_t *draft)
 {
     /* The status, and the spec of a Namespace, are the server's. An empty spec has no owner. */
     json_t *spec = store_is_kind(c->type, "Namespace") ? json_object_get(draft, "spec") : NULL, *status = json_object_get(draft, "status");
-    json_t *given = store_must(json_object()), *entries = store_must(json_array());
-    store_set(given, "spec", spec ? json_incref(spec) : store_must(json_object()));
-    store_set(given, "status", status ? json_incref(status) : store_must(json_object()));
+    json_t *given = store_must(object_new()), *entries = store_must(json_array());
+    store_set(given, "spec", spec ? json_incref(spec) : store_must(object_new()));
+    store_set(given, "status", status ? json_incref(status) : store_must(object_new()));
     give(entries, draft, manager_of(c), update, false, store_fields_changed(c->type->message, draft, given), c->now_us);
     set_entries(draft, entries);
     json_decref(given);
@@ -216,7 +217,7 @@ static json_t *applied_from_client(const struct schema_message *kind, const json
     json_t *last = json_loads(store_string(annotations, LAST_APPLIED), 0, NULL), *fields, *refusal = NULL;
 
     if (!json_is_object(last) || (refusal = store_status_unbounded("the annotation", last))) {
-        fields = store_must(json_object());
+        fields = store_must(object_new());
     } else {
         json_t *all = store_fields(kind, last), *other = store_fields_changed(kind, last, object), *still = store_fields_minus(all, other);
         json_t *mark = store_must(json_pack("{s:{s:{s:{}}}}", "f:metadata", "f:annotations", "f:" LAST_APPLIED));
@@ -236,7 +237,7 @@ static json_t *applied_from_client(const struct schema_message *kind, const json
 static void note_applied(json_t *object, const json_t *given)
 {
     json_t *annotations = json_object_get(store_meta(object), "annotations");
-    char *text = json_dumps(given, JSON_COMPACT | JSON_SORT_KEYS), *line = NULL;
+    char *text = object_format(given, JSON_COMPACT | JSON_SORT_KEYS), *line = NULL;
 
     BUG_UNLESS(text && asprintf(&line, "%s\n", text) > 0);
     if (annotations && strlen(line) < STORE_ANNOTATIONS_BYTES_MAX / 2)
@@ -293,7 +294,7 @@ static void add_conflicts(json_t *causes, FILE *lines, const json_t *entry, cons
 /* Returns a 409 that names the changed fields of other managers, or NULL. */
 static json_t *conflicts(const json_t *entries, size_t writer, const json_t *changed)
 {
-    json_t *causes = store_must(json_array()), *details = store_must(json_object()), *entry;
+    json_t *causes = store_must(json_array()), *details = store_must(object_new()), *entry;
     char *listed = NULL, *message = NULL;
     size_t i, bytes;
     FILE *lines = open_memstream(&listed, &bytes);
@@ -339,7 +340,7 @@ json_t *store_managers_apply(const struct store_call *c, const json_t *given, co
 {
     const struct schema_message *kind = c->type->message;
     bool is_kubectl = strcmp(manager_of(c), "kubectl") == 0;
-    json_t *nothing = store_must(json_object());
+    json_t *nothing = store_must(object_new());
     const json_t *present = c->old ? c->old : nothing;
     const json_t *known = json_object_get(store_meta(present), managed_fields);
     json_t *fields = store_fields(kind, given), *from_client = applied_from_client(kind, present);

@@ -2,6 +2,7 @@
 
 #include "fake/store/json.h"
 #include "fake/store/store.h"
+#include "wire/object.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -46,7 +47,7 @@ json_t *store_patch_merge(const json_t *target, const json_t *patch)
 
     if (!json_is_object(patch))
         return store_must(json_deep_copy(patch));
-    json_t *merged = json_is_object(target) ? store_must(json_copy((json_t *)(uintptr_t)target)) : store_must(json_object());
+    json_t *merged = json_is_object(target) ? store_must(json_copy((json_t *)(uintptr_t)target)) : store_must(object_new());
     json_object_foreach((json_t *)(uintptr_t)patch, key, change)
     {
         if (json_is_null(change))

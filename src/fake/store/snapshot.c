@@ -1,6 +1,7 @@
 #include "fake/store/snapshot.h"
 
 #include "fake/store/internal.h"
+#include "wire/object.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -81,7 +82,7 @@ int store_snapshot_open(const struct store *s, const struct store_kind *k, const
 {
     if (version < k->compacted)
         return -1;
-    *ret = (struct store_snapshot){ .kind = k, .before = store_must(json_object()) };
+    *ret = (struct store_snapshot){ .kind = k, .before = store_must(object_new()) };
     size_t first = store_range(k, namespace_, &ret->end);
     size_t next = store_find_behind(k, behind->namespace_, behind->name);
     ret->next = next > first ? next : first;

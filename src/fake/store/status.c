@@ -1,6 +1,7 @@
 /* `Status` bodies as the real server writes them. Clients parse reasons and details, and people read messages. */
 #include "base/append.h"
 #include "fake/store/internal.h"
+#include "wire/object.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -57,7 +58,7 @@ static void qualify(const struct store_type *t, const char *word, char *ret, siz
 
 static json_t *details(const struct store_type *t, const char *name, const char *kind)
 {
-    json_t *value = store_must(json_object());
+    json_t *value = store_must(object_new());
     if (name && name[0] != '\0')
         store_set(value, "name", store_text(name));
     if (t->info.group[0] != '\0')

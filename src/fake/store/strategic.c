@@ -1,6 +1,7 @@
 #include "fake/store/strategic.h"
 
 #include "fake/store/json.h"
+#include "wire/object.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -213,7 +214,7 @@ static json_t *merge_object(struct merging *m, const struct schema_place *at, co
     if (kept && !json_is_array(kept))
         return refuse(m, at, "$retainKeys is a list of names");
     bool fresh = !json_is_object(target) || (directive && !has_directive(patch, "merge"));
-    json_t *merged = store_must(fresh ? json_object() : json_copy((json_t *)(uintptr_t)target));
+    json_t *merged = store_must(fresh ? object_new() : json_copy((json_t *)(uintptr_t)target));
     int failed = 0;
     json_object_foreach((json_t *)(uintptr_t)patch, name, value)
     {

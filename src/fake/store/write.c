@@ -5,6 +5,7 @@
 #include "fake/store/fields.h"
 #include "fake/store/managers.h"
 #include "fake/store/strategic.h"
+#include "wire/object.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -80,7 +81,7 @@ static void set_name_label(json_t *draft)
 {
     json_t *labels = json_object_get(store_meta(draft), "labels");
     if (!labels) {
-        labels = store_must(json_object());
+        labels = store_must(object_new());
         store_set(store_meta(draft), "labels", labels);
     }
     store_set(labels, "kubernetes.io/metadata.name", store_text(store_meta_text(draft, "name")));
@@ -90,7 +91,7 @@ static void set_name_label(json_t *draft)
 static void prepare_new(const struct store_call *c, json_t *draft)
 {
     if (store_is_kind(c->type, "Pod")) {
-        json_t *status = store_must(json_object());
+        json_t *status = store_must(object_new());
         store_set(status, "phase", json_string("Pending"));
         store_set(draft, "status", status);
         store_set(store_meta(draft), "generation", json_integer(1));
@@ -371,7 +372,7 @@ static json_t *patched(const struct store_call *c, json_t **ret_status)
             break;
         case STORE_PATCH_REFUSED: /* the real server does not name the operation either */
             *ret_status =
-                store_status(422, "Invalid", "the server rejected our request due to an error in our request", store_must(json_object()));
+                store_status(422, "Invalid", "the server rejected our request due to an error in our request", store_must(object_new()));
             break;
         }
     }

@@ -144,7 +144,7 @@ static int change_pod(struct world *w, const struct store_request *request)
 /* Converts "app=x,…" to {"app": "x", …}. */
 static json_t *labels_of(const char *text)
 {
-    json_t *labels = json_object();
+    json_t *labels = object_new();
     while (labels && text && *text) {
         size_t size = strcspn(text, ","), key = strcspn(text, "=");
         char *name = key < size ? strndup(text, key) : NULL;

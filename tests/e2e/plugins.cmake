@@ -1,0 +1,8 @@
+add_executable(plugin_host plugin_host.c)
+target_link_libraries(plugin_host PRIVATE leasehold_flags PkgConfig::LEASEHOLD_JANSSON Threads::Threads ${CMAKE_DL_LIBS})
+set_target_properties(plugin_host PROPERTIES ENABLE_EXPORTS ON RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
+foreach(library leasehold leasehold_static testing)
+  add_library(plugin_${library} MODULE plugin.c)
+  target_link_libraries(plugin_${library} PRIVATE leasehold_flags leasehold::${library})
+endforeach()
+e2e_test(e2e/plugins plugins.py)
