@@ -259,6 +259,7 @@ NOT_PLAYED = {
         "docs/python.md": ["def lead(", "lead\n\nThread(", "worker_ready", "test_child", "get_jobs"],
     },
     "tests/interop/controller_runtime.py plays it with a real manager": {"docs/go.md": ["NewManager"]},
+    "tests/interop/hosts.py plays it in PostgreSQL": {"examples/fencing/postgresql_worker.c": [""]},
     "it leads four groups, and its work is that of docs/library.md": {"docs/members.md": ["balance="]},
     "the tests have no compiler for it, and the page says that no test covers it": {"docs/sidecar.md": ["CancellationTokenSource"]},
     "tests/node/celery_beat.py plays it under `leasehold run`": {"examples/celery/tasks.py": [""]},
