@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/bug.h"
+#include "base/thread.h"
 #include "balancer/balancer.h"
 #include "roster/leader_pod.h"
 #include "roster/roster.h"
@@ -295,7 +296,9 @@ int leasehold_service_stop(leasehold_service *s)
     /* This may run in a signal handler that has interrupted a function which holds the mutex. The next turn does the rest. */
     int reason = errno;
     atomic_store(&s->stop_asked, true);
+    int cancel_state = thread_defer_cancel();
     s->host.wake(s->host.data);
+    thread_restore_cancel(cancel_state);
     errno = reason;
     return 0;
 }

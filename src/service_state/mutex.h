@@ -20,7 +20,7 @@ struct mutex *mutex_unref(struct mutex *mutex);
 bool mutex_forked(const struct mutex *mutex);
 
 /* Locks the mutex and returns 0. In a forked child returns LEASEHOLD_ERR_FORKED without locking. Do not wait for anything while you hold
- * it. */
+ * it: the thread cannot be cancelled meanwhile. */
 int mutex_lock(struct mutex *mutex);
 void mutex_unlock(struct mutex *mutex);
 
