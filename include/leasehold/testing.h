@@ -15,8 +15,8 @@
  * functions below. The settings kubeconfig and context are ignored. Where events have times of CLOCK_BOOTTIME, they are times of the
  * virtual clock, leasehold_testing_now_ns(). Each service has its own server and clocks, unless you call leasehold_testing_share().
  *
- * Functions that return int return 0 or a negative LEASEHOLD_ERR_*; a NULL argument gives LEASEHOLD_ERR_ARGUMENT. Any thread may call them.
- * The log function must not. */
+ * Functions that return int return 0 or a negative LEASEHOLD_ERR_*, and a NULL argument gives LEASEHOLD_ERR_ARGUMENT, unless a function
+ * says otherwise. Any thread may call them. The log function must not. */
 #ifndef LEASEHOLD_TESTING_H
 #define LEASEHOLD_TESTING_H
 
@@ -48,9 +48,9 @@ LEASEHOLD_EXPORT int leasehold_testing_freeze(leasehold_service *s, uint64_t ns)
  * The clocks move as far as the election needs, at most ten minutes. When this function returns, leasehold_group_is_leading() is true, and
  * your program can read STARTED_LEADING.
  *
- * Errors: LEASEHOLD_ERR_STATE (the group is an observer or has closed, or the work of its last term was not reported as stopped),
- * LEASEHOLD_ERR_TIMEOUT (the candidate does not become the leader, because the server hangs or rejects requests, or because another service
- * acquires the lock first). */
+ * Errors: LEASEHOLD_ERR_STATE (the group is an observer, is closing or has closed, or the work of its last term was not reported as
+ * stopped), LEASEHOLD_ERR_TIMEOUT (the candidate does not become the leader, because the server hangs or rejects requests, or because
+ * another service acquires the lock first). */
 LEASEHOLD_EXPORT int leasehold_testing_make_leader(leasehold_group *g);
 
 /* Gives the lock to another process, which the library simulates. A leader notices it at once: it gets STOP_WORK with
@@ -73,7 +73,7 @@ LEASEHOLD_EXPORT int leasehold_testing_hang(leasehold_service *s, bool hangs);
 /* Cuts the connection to the server, so that it cannot be reached. With false, it can be reached again. */
 LEASEHOLD_EXPORT int leasehold_testing_cut(leasehold_service *s, bool cut);
 
-/* Lets the server answer every request with this HTTP status (403, 500, …). With 0, it works again. */
+/* Lets the server answer every request with this HTTP status (300 to 599). With 0, it works again. */
 LEASEHOLD_EXPORT int leasehold_testing_refuse(leasehold_service *s, int status);
 
 /* Makes or changes a Pod. The Pod is running, is in the namespace of `s`, and has its own IP address.
