@@ -32,6 +32,10 @@ def test_the_test_double_stays_loaded():
     assert b"NODELETE" in subprocess.check_output(["readelf", "-d", BUILD / "src/library/libleasehold-testing.so"])
 
 
-@pytest.mark.parametrize("file", ["leasehold.pc", "leasehold-testing.pc", "leaseholdConfig.cmake"])
-def test_installed_static_libraries_keep_their_plugin_loaded(file):
-    assert "-Wl,-z,nodelete" in (BUILD / "src/library" / file).read_text()
+def test_cmake_keeps_a_plugin_with_the_static_library_loaded():
+    assert "-Wl,-z,nodelete" in (BUILD / "src/library/leaseholdConfig.cmake").read_text()
+
+
+@pytest.mark.parametrize("file", ["leasehold.pc", "leasehold-testing.pc"])
+def test_pkg_config_omits_the_flag_since_cgo_rejects_it(file):
+    assert "nodelete" not in (BUILD / "src/library" / file).read_text()
