@@ -1,7 +1,7 @@
 /* Resolves one name to addresses, on a thread of its own.
  *
  * Here: getaddrinfo() without blocking the loop. Not here: connections. Call all functions on the thread that
- * dispatches the loop; none of them waits. A resolver has at most one thread at a time, with all signals blocked. The thread is detached,
+ * dispatches the loop; none of them waits. A resolver has at most one thread at a time, with signals blocked. The thread is detached,
  * and ends when getaddrinfo() returns, even if the resolver was freed before. */
 #ifndef LEASEHOLD_HTTP_RESOLVER_H
 #define LEASEHOLD_HTTP_RESOLVER_H

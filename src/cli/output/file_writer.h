@@ -10,7 +10,7 @@ struct file_writer;
 /* Reports the first failure to write the file. Called on the writer's thread, at most once. */
 typedef void file_writer_complain_fn(const char *path, int error);
 
-/* Starts the thread with all signals blocked. Copies `path`. Returns 0 and *ret, or -1 with errno. */
+/* Starts the thread with signals blocked. Copies `path`. Returns 0 and *ret, or -1 with errno. */
 int file_writer_open(const char *path, file_writer_complain_fn *complain, struct file_writer **ret);
 
 /* Replaces the content of the file with `text`, and frees `text`. Never waits. If texts come faster than the disk can write them, only the

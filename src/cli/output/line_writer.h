@@ -18,7 +18,7 @@ enum { LINE_WRITER_MAX = 256 * 1024 }; /* total size of the waiting lines in byt
 
 struct line_writer;
 
-/* Starts the thread with all signals blocked. `fd` is borrowed, and must stay open as long as the process runs. Returns 0 and *ret, or -1
+/* Starts the thread with signals blocked. `fd` is borrowed, and must stay open as long as the process runs. Returns 0 and *ret, or -1
  * with errno. */
 int line_writer_open(int fd, struct line_writer **ret);
 

@@ -21,7 +21,7 @@ struct writer {
 /* Returns the time limit for a wait on `written` that may take `ns`. */
 struct timespec writer_time_in(int64_t ns);
 
-/* Starts the thread with all signals blocked. Returns 0. On failure frees the writer and returns -1 with errno. */
+/* Starts the thread with signals blocked. Returns 0. On failure frees the writer and returns -1 with errno. */
 int writer_start(struct writer *w, void *(*run)(void *), void (*free_content)(struct writer *w));
 
 /* Ends the thread. Call it with the mutex held. */

@@ -230,6 +230,7 @@ leasehold_service *leasehold_service_unref(leasehold_service *s)
         return NULL;
     struct member *m = s->host.data;
     struct mutex *mutex = mutex_ref(s->mutex);
+    int cancel_state = thread_defer_cancel();
     if (m->threaded) {
         atomic_store(&m->stop_thread, true);
         fd_wake(m->wake_fd);
@@ -246,5 +247,6 @@ leasehold_service *leasehold_service_unref(leasehold_service *s)
     mutex_unref(mutex);
     host_leave(w);
     member_free(m);
+    thread_restore_cancel(cancel_state);
     return NULL;
 }
