@@ -4,4 +4,8 @@ if(NOT LEASEHOLD_SANITIZE AND NOT LEASEHOLD_COVERAGE)
     e2e_test(e2e/${name} ${name}.py
       ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/bindings/python/src PYTHONDONTWRITEBYTECODE=1 LD_LIBRARY_PATH=${PROJECT_BINARY_DIR}/src/library)
   endforeach()
+  if(LEASEHOLD_ALL_TESTS)
+    add_test(NAME consumer/free_threaded COMMAND ${PROJECT_SOURCE_DIR}/tests/consumer/free_threaded.sh ${PROJECT_BINARY_DIR})
+    set_tests_properties(consumer/free_threaded PROPERTIES TIMEOUT 900 SKIP_RETURN_CODE 77 LABELS "consumer;packages")
+  endif()
 endif()
