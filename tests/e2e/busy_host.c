@@ -1,7 +1,7 @@
 /* A program that uses the library at random: busy_host SEED STEPS END. The seed fixes its steps, but not the timing of its threads.
  *
  * END is "frees", "exits" (with everything open), or "exits-late" (a handler of exit() still uses the library, as a C++ destructor does).
- * Each line on stdout tells busy_host.py how the server must behave from now on. */
+ * Each line on stdout tells busy_host.py how the server must behave from now on, and a byte on stdin confirms that it does. */
 #include <dirent.h>
 #include <err.h>
 #include <leasehold/cluster.h>
@@ -43,6 +43,15 @@ static pid_t children[CHILDREN];
 static unsigned dice, lateness_ms, terms;
 static atomic_size_t members_seen, notifications;
 
+#ifdef __SANITIZE_THREAD__
+/* libcurl closes sockets without notice. These calls expect that, and so may get the number of another thread's file. */
+const char *__tsan_default_suppressions(void);
+__attribute__((visibility("default"))) const char *__tsan_default_suppressions(void)
+{
+    return "race:socket_is_gone\nrace:epoll_ctl\n";
+}
+#endif
+
 static unsigned draw(unsigned below)
 {
     return (unsigned)rand_r(&dice) / 16 % below;
@@ -57,7 +66,10 @@ static long now_ms(clockid_t clock)
 
 static void order(const char *behaviour)
 {
+    char answer;
     dprintf(STDOUT_FILENO, "%s\n", behaviour);
+    if (read(STDIN_FILENO, &answer, 1) != 1)
+        errx(1, "the server is gone");
 }
 
 /* The alarm ends the program if this takes too long. */

@@ -5,6 +5,7 @@
 import concurrent.futures
 import contextlib
 import json
+import multiprocessing
 import random
 import socket
 import ssl
@@ -78,13 +79,14 @@ def play(folder, seed, steps, end):
         kubeconfig.write_text(json.dumps({
             "current-context": "c", "contexts": [{"name": "c", "context": {"cluster": "c", "user": "c"}}],
             "clusters": [{"name": "c", "cluster": cluster}], "users": [{"name": "c", "user": {"token": "t"} if seed % 4 else {"exec": PLUGIN}}]}))
-        with subprocess.Popen([BUILD / "busy_host", str(seed), str(steps), end], stdout=subprocess.PIPE, stderr=errors, text=True,
+        with subprocess.Popen([BUILD / "busy_host", str(seed), str(steps), end], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors, text=True,
                               env=clean_environment(KUBECONFIG=str(kubeconfig), NO_PROXY="*")) as host:
             for words in map(str.split, host.stdout):
                 if words[0] == "pod":
                     server.add_or_delete_pod(words[1])
                 else:
                     server.behave(words[0])
+                    print(file=host.stdin, flush=True)
     assert host.returncode == 0, f"seed {seed} ends with {host.returncode}:\n{log.read_text()[-7000:]}"
     return [line for line in log.read_text().splitlines() if not line.startswith(" ")][-1]
 
@@ -92,12 +94,13 @@ def play(folder, seed, steps, end):
 def play_seed(folder, seed):
     dice = random.Random(seed)
     end = dice.choice(("frees", "frees", "exits", "exits-late"))
-    print(f"seed {seed} {end}: {play(folder, seed, STEPS if end == 'frees' else dice.randint(1, STEPS), end)}")
+    print(f"seed {seed} {end}: {play(folder, seed, STEPS if end == 'frees' else dice.randint(1, STEPS), end)}", flush=True)
 
 
 def test_seeds(folder, pytestconfig):
     first = pytestconfig.getoption("seed")
-    with concurrent.futures.ThreadPoolExecutor(AT_ONCE) as pool:
+    # One thread of proxies is too slow for all hosts, and a forked process would lack that thread.
+    with concurrent.futures.ProcessPoolExecutor(AT_ONCE, multiprocessing.get_context("spawn")) as pool:
         lives = [pool.submit(play_seed, folder, seed) for seed in range(first, first + pytestconfig.getoption("rounds"))]
     failures = [str(life.exception()) for life in lives if life.exception()]
     assert not failures, "\n".join(failures)
