@@ -161,7 +161,7 @@ static void finish(leasehold_group *g)
  * campaign. */
 static bool join_balancer(leasehold_service *s, leasehold_group *g)
 {
-    return g->is_base_group || (s->balancer && balancer_join(s->balancer, g, g->name, &g->election, g->base_group));
+    return g->is_base_group || (s->balancer && balancer_join(s->balancer, g, g->name, &g->election, g->base_group, &g->request));
 }
 
 /* The balancer does not control a group that never campaigns again, until the program lets it campaign after all. A standby that the
@@ -172,6 +172,7 @@ static void balance_resignation(struct balancer *b, leasehold_group *g)
         balancer_retire(b, g);
     else if (!balancer_has(b, g) && election_role(&g->election) == ELECTION_ROLE_CANDIDATE)
         join_balancer(g->service, g);
+    balancer_hold_off(b, g, g->hold_off_ns);
     if (balancer_holds(b, g))
         g->hold_off_ns = LEASEHOLD_NEVER;
 }

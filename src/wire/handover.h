@@ -8,6 +8,7 @@
  *   {"offer": {"token": "7", "id": "9c…", "to": "b", "accepted": "b_0f"}}    b would lead; "declined": it does not campaign
  *   {"token": "7", "to": "b"}                                                the leader of term 7 resigns
  *   {"token": "9", "exact": false}                                           the leader of the term in version 9 resigns
+ *   {"token": "7", "to": "b", "share": true}                                 b leads less than its share of the groups
  *
  * The record contains the token only after the first renewal. Before that, the version of the object stands for it. It is
  * the token itself, unless the object has changed since the term began. Electors that do not know `exact` compare it.
@@ -43,6 +44,7 @@ struct handover {
     uint64_t token;                      /* the term that is to end; 0: no request */
     bool inexact;                        /* `token` is a version of the object in which this term had the lock */
     char to[LEASEHOLD_IDENTITY_MAX + 1]; /* the candidate that is to lead next; "": any */
+    bool for_share;                      /* a member asks, with `balance even` */
     struct handover_offer offer;
 };
 

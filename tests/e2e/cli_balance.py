@@ -1,4 +1,5 @@
 """Groups shared among Pods, against `leasehold dev`: evenly through the library (Camel's cases), and one at a time with `run --one-of`."""
+import json
 import signal
 
 import pytest
@@ -77,6 +78,24 @@ class Balance(World):
 
     def test_two_pods_two_groups(self):
         self.share(2, 2)
+
+    @pytest.mark.timed
+    def test_groups_with_heirs_move(self):
+        key = self.folder / "key"
+        key.write_text("0123456789abcdef0123\n")
+        self.times = [*self.times, "--outlive", "20m", "--outlive-key-file", str(key)]
+        groups = [f"g{i}" for i in range(3)]
+
+        def have_heirs():
+            return all(json.loads(self.lease(group)["metadata"]["annotations"]["leasehold.dev/term"]).get("heirs") for group in groups)
+
+        for group in groups:
+            self.leasehold("run", group, "--", "true")  # a released Lease can be acquired at once
+        for name in ("a", "b", "c"):
+            self.arrive(name, "x", groups)
+            wait_for(lambda: self.is_even(groups), f"{name} to have its share")
+            if name != "a":
+                wait_for(have_heirs, "an heir for each group")
 
     @pytest.mark.timed
     def test_a_pod_that_dies_without_a_word(self):

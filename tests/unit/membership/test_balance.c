@@ -21,11 +21,12 @@ enum { PODS_MAX = 12, GROUPS_MAX = 24, TICK_MS = 100, NOBODY = -1 };
 #define RETRY (2 * S)
 
 struct lock {
-    int holder;         /* NOBODY: free */
-    int64_t expires;    /* of a dead holder */
-    int64_t changed;    /* others see the present state from changed + their delay on */
-    int previous;       /* what they see before */
-    int64_t acquirable; /* a write lands at the earliest then */
+    int holder;           /* NOBODY: free */
+    int64_t expires;      /* of a dead holder */
+    int64_t changed;      /* others see the present state from changed + their delay on */
+    int previous;         /* what they see before */
+    int64_t acquirable;   /* a write lands at the earliest then */
+    const char *asked_by; /* NULL: no request */
 };
 
 struct pod {
@@ -98,6 +99,8 @@ static void set_holder(struct world *w, struct lock *l, int holder)
 {
     l->previous = l->holder;
     l->holder = holder;
+    if (holder != NOBODY)
+        l->asked_by = NULL;
     l->changed = w->now;
 }
 
@@ -170,6 +173,10 @@ static void look_at_lock(struct world *w, struct pod *p, int g)
     bool dead = seen != NOBODY && !w->pods[seen].alive;
     b->holder = seen == NOBODY ? "" : w->pods[seen].name;
     b->known = b->in_touch = true;
+    /* The request stays in the lock until another Pod has acquired it. */
+    if (seen == l->holder)
+        b->asked_by = l->asked_by;
+    b->may_ask = !b->asked_by;
     b->valid = seen != NOBODY && (!dead || w->now < l->expires);
     b->free_from_ns = dead ? l->expires : 0;
     b->mine = l->holder == me ? BALANCE_LEADING : BALANCE_IDLE;
@@ -179,8 +186,12 @@ static void act(struct world *w, struct pod *p, int g)
 {
     struct lock *l = &w->locks[g];
     int me = (int)(p - w->pods);
-    if (p->groups[g].action == BALANCE_RESIGN) {
-        assert_int_equal(l->holder, me);
+    bool resigns = p->groups[g].action == BALANCE_RESIGN;
+    assert_true(!resigns || (w->at_most > 0 && l->holder == me));
+    if (p->groups[g].asks && w->now >= l->changed + p->delay)
+        l->asked_by = p->name;
+    if (resigns || (l->asked_by && l->holder == me)) {
+        p->groups[g].action = BALANCE_HOLD;
         set_holder(w, l, NOBODY);
         l->acquirable = w->now + TICK_MS * MS;
         w->moves++;
@@ -492,6 +503,33 @@ static void a_restored_record_gives_no_second_group(void **state)
     }
 }
 
+static void with_a_limit_a_pod_whose_processes_lead_too_many_resigns(void **state)
+{
+    (void)state;
+    for (size_t count = 1; count <= 2; count++) {
+        struct balance balance;
+        struct balance_member members[] = { { .name = "a", .life = 1 }, { .name = "b", .life = 1 } };
+        struct balance_group groups[2] = { { .name = "g-0", .holder = "a_0", .known = true, .in_touch = true, .valid = true },
+                                           { .name = "g-1", .holder = "a_1", .known = true, .in_touch = true, .valid = true } };
+        groups[0].mine = BALANCE_LEADING;
+        balance_init(&balance, &(struct balance_settings){ .retry_period_ns = RETRY, .at_most = 1 });
+        balance_step(&balance, S, "a_0", members, count, groups, 2);
+        balance_step(&balance, S + RETRY, "a_0", members, count, groups, 2);
+        assert_int_equal(groups[0].action, count == 2 ? BALANCE_RESIGN : BALANCE_STAND);
+    }
+}
+
+static void the_end_of_a_turn_has_a_timer(void **state)
+{
+    (void)state;
+    struct balance balance;
+    struct balance_member members[] = { { .name = "a", .life = 1 }, { .name = "b", .life = 1 } };
+    struct balance_group group = { .name = "g", .holder = "", .known = true, .in_touch = true };
+    balance_init(&balance, &(struct balance_settings){ .retry_period_ns = RETRY });
+    balance_step(&balance, S, "b", members, 2, &group, 1);
+    assert_int_equal(balance.deadline_ns, S + 2 * RETRY);
+}
+
 static void random_comings_and_goings_settle(void **state)
 {
     (void)state;
@@ -548,6 +586,8 @@ int main(void)
         cmocka_unit_test(a_lock_known_later_does_not_end_a_try),
         cmocka_unit_test(a_try_is_not_given_to_another_member),
         cmocka_unit_test(a_restored_record_gives_no_second_group),
+        cmocka_unit_test(with_a_limit_a_pod_whose_processes_lead_too_many_resigns),
+        cmocka_unit_test(the_end_of_a_turn_has_a_timer),
         cmocka_unit_test(random_comings_and_goings_settle),
         cmocka_unit_test(identities_belong_to_pods),
     };

@@ -157,8 +157,7 @@ static void a_group_waits_for_its_second_lock(void **state)
 #define POD(name)                                                                                                                          \
     "{\"kind\":\"Pod\",\"apiVersion\":\"v1\",\"metadata\":{\"name\":\"" name "\",\"uid\":\"" name "\",\"resourceVersion\":\"5\"}}"
 
-/* The record still names this process while its release is under way. */
-static void a_group_that_is_being_released_counts_as_given_away(void **state)
+static void a_leader_releases_no_group_unasked(void **state)
 {
     (void)state;
     struct script *w = script_open_with((const char *const[]){ "balance", "even", "selector", "app=x", NULL });
@@ -176,17 +175,8 @@ static void a_group_that_is_being_released_counts_as_given_away(void **state)
 
     script_stream(w, pods, "{\"type\":\"ADDED\",\"object\":" POD("b") "}\n");
     script_advance(w, 2100);
-    int kept = leasehold_group_is_leading(groups[1]);
-    assert_false(leasehold_group_is_leading(groups[!kept]));
-    assert_int_equal(leasehold_group_work_stopped(groups[!kept], 1), 0);
-    script_turn(w);
-    struct call *release = script_take(w, "PUT", leasehold_group_name(groups[!kept]));
-    script_turn(w);
-    assert_true(leasehold_group_is_leading(groups[kept]));
-
-    script_answer(w, release, 200, script_stored(release, 12));
-    script_advance(w, 500);
-    script_nothing(w); /* it is the turn of b */
+    assert_true(leasehold_group_is_leading(groups[0]) && leasehold_group_is_leading(groups[1]));
+    script_nothing(w);
     leasehold_group_unref(groups[0]);
     leasehold_group_unref(groups[1]);
     script_close(w);
@@ -224,7 +214,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_one_is_tried_and_led_at_a_time), cmocka_unit_test(the_balance_outlives_its_first_group),
         cmocka_unit_test(a_group_waits_for_its_second_lock),   cmocka_unit_test(without_balance_all_are_tried),
-        cmocka_unit_test(sharing_evenly_wants_a_selector),     cmocka_unit_test(a_group_that_is_being_released_counts_as_given_away),
+        cmocka_unit_test(sharing_evenly_wants_a_selector),     cmocka_unit_test(a_leader_releases_no_group_unasked),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -572,6 +572,60 @@ static void the_programs_hold_off_outlasts_a_handover(void **state)
     script_close(w);
 }
 
+/* ---- shares ---- */
+
+#define POD(name)                                                                                                                          \
+    "{\"kind\":\"Pod\",\"apiVersion\":\"v1\",\"metadata\":{\"name\":\"" name "\",\"uid\":\"" name "\",\"resourceVersion\":\"5\"}}"
+
+/* The member b leads both groups of a ConfigMap, and has got `h` for g. Returns true if the member a asks for g. */
+static bool asks_beside(const struct handover *h)
+{
+    kind = &kinds[1];
+    w = script_open_with((const char *const[]){ "lock", kind->lock, "retry-period", "2s", "balance", "even", "selector", "app=x", NULL });
+    g = script_group(w, "g", LEASEHOLD_CANDIDATE);
+    leasehold_group *other = script_group(w, "other", LEASEHOLD_CANDIDATE);
+    script_answer(
+        w, script_take(w, "GET", "labelSelector=app%3Dx"), 200,
+        "{\"kind\":\"PodList\",\"apiVersion\":\"v1\",\"metadata\":{\"resourceVersion\":\"4\"},\"items\":[" POD("a") "," POD("b") "]}");
+    struct call *get = script_take(w, "GET", kind->path);
+    script_stream_open(w, script_take_watch(w, "/configmaps"));
+    script_stream_open(w, script_take_watch(w, "/pods"));
+    char *text = object(10, "b", h);
+    script_answer(w, get, 200, text);
+    script_answer(w, script_take(w, "GET", kind->path), 200, text);
+    free(text);
+    leasehold_group_resign(other, 60 * NS_PER_S); /* so only g can move */
+    script_advance(w, 3000);
+
+    int requests = 0;
+    for (size_t i = 0; i < w->count; i++) {
+        if (strcmp(w->calls[i].method, "PUT") != 0)
+            continue;
+        text = object(10, "b", &(struct handover){ .token = 7, .to = "a", .for_share = true });
+        writes(&w->calls[i], text);
+        free(text);
+        assert_int_equal(++requests, 1);
+        script_answer(w, &w->calls[i], 500, script_status(500, "InternalError", "no")); /* it is not repeated before the next record */
+        script_advance(w, 500);
+    }
+    leasehold_group_unref(other);
+    leasehold_group_unref(g);
+    script_turn(w);
+    script_close(w);
+    return requests > 0;
+}
+
+static void a_member_replaces_no_request_or_offer_of_the_present_term(void **state)
+{
+    (void)state;
+    struct handover offered = offer("c");
+    assert_true(asks_beside(&(struct handover){ .token = 6, .to = "c" }));
+    assert_false(asks_beside(&(struct handover){ .token = 7 }));
+    assert_false(asks_beside(&(struct handover){ .token = 9, .inexact = true }));
+    assert_false(asks_beside(&(struct handover){ .token = 7, .to = "c" }));
+    assert_false(asks_beside(&offered));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -593,6 +647,7 @@ int main(void)
         cmocka_unit_test(a_leader_that_has_led_again_takes_over_as_before),
         cmocka_unit_test(a_named_candidate_acquires_at_once_whatever_its_priority),
         cmocka_unit_test(the_programs_hold_off_outlasts_a_handover),
+        cmocka_unit_test(a_member_replaces_no_request_or_offer_of_the_present_term),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
