@@ -16,8 +16,8 @@ from collections.abc import Callable
 from world import VERSIONS
 
 HERE = pathlib.Path(__file__).resolve().parent
-PARTS = ("judges", "abi", "surface", "programs", "packages", "handover", "files", "jobs", "manifests", "rollouts")
-WAIT = ("handover", "files", "jobs", "manifests", "rollouts")
+PARTS = ("judges", "abi", "surface", "programs", "packages", "handover", "files", "jobs", "manifests", "rollouts", "shards")
+WAIT = ("handover", "files", "jobs", "manifests", "rollouts", "shards")
 
 
 def output_of(*words: object) -> tuple[bool, str]:
