@@ -1,11 +1,14 @@
 #!/usr/bin/env python3
 """What many groups cost in one process that leads them all: ours by both locks, and client-go, one after the other on one kube-apiserver.
 
-    tests/python bench/groups.py --build build/release [--json FOLDER] [--groups 100,1000] [--seconds 20]
+    tests/python bench/groups.py --build build/release [--json FOLDER] [--groups 100,1000] [--seconds 20] [--slow]
 
 Requests are those of the server's counters, six PUTs of a Lease a minute among them that the server makes for itself. CPU is that of all
 threads by the scheduler's account. Memory a group is what N groups have more than one, by N - 1. `lost` are terms that had to begin anew: any
 says that the machine was too busy, and that the other figures are of no use.
+
+With --slow, a proxy delays each answer once all groups are led. A leader only writes, so this is a server with slow writes. `lost` is then
+the result, `connections` were opened meanwhile, and `unreleased` Leases still had a holder after TERM.
 """
 import argparse
 import pathlib
@@ -14,11 +17,13 @@ import time
 
 import results
 from crowd import OURS, PEER, Counts, Crowd, World
-from interop.realserver import RealServer
+from interop.realserver import ADMIN, NAMESPACE, RealServer
 from support.process import wait_for
+from support.proxy import Proxy
 
 ALL_LEAD_WITHIN_S = 120
 SETTLE_S = 8  # watches stand, and the first renewals have been
+SLOW = ((256, 500), (500, 150), (1000, 150))  # Leases, and milliseconds for a write
 MEASURES = {"groups_lease": ("lease", "leases", (OURS, PEER)), "groups_configmap": ("configmap", "configmaps", (OURS,))}
 
 
@@ -59,6 +64,28 @@ def lead(world, kind, lock, resource, groups, seconds):
     return found
 
 
+def lead_slowly(world, kind, groups, late_ms, seconds):
+    server, name = world.server, f"slow-{kind}-{groups}"
+    with Proxy(server.port) as proxy:
+        server.write_kubeconfig(ADMIN, port=proxy.port, token=server.tokens[ADMIN])
+        with Crowd(kind, world, name, groups=groups) as crowd:
+            wait_for(lambda: len({term.group for term in crowd.terms()}) == groups, f"a leader of each of {groups} groups", ALL_LEAD_WITHIN_S)
+            terms, connections = len(crowd.terms()), proxy.next_server
+            proxy.late_s[server.port] = late_ms / 1000
+            time.sleep(seconds)
+            found = {"lost": len(crowd.terms()) - terms, "connections": proxy.next_server - connections}
+    leases = server.request("GET", f"/apis/coordination.k8s.io/v1/namespaces/{NAMESPACE}/leases", timeout_s=30)["items"]
+    found["unreleased"] = sum(bool(lease["spec"].get("holderIdentity")) for lease in leases if lease["metadata"]["name"].startswith(f"{name}-"))
+    return found
+
+
+def compare_slow_writes(world, seconds):
+    for groups, late_ms in SLOW:
+        for kind in (OURS, PEER):
+            found = lead_slowly(world, kind, groups, late_ms, seconds)
+            print(f"{kind}, {groups} Leases at {late_ms} ms: " + "  ".join(f"{name} {number}" for name, number in found.items()), flush=True)
+
+
 def a_group(found, one):
     """Adds what each further group has."""
     for name in ("rss_kib", "anonymous_kib"):
@@ -72,11 +99,15 @@ def main():
     parser.add_argument("--json", help="a folder for groups.json; see results.py")
     parser.add_argument("--groups", default="100,1000")
     parser.add_argument("--seconds", type=float, default=20, help="for which costs are counted")
+    parser.add_argument("--slow", action="store_true", help="print the results of slow writes instead")
     options = parser.parse_args()
     machine, values = results.machine(), {}
     print(f"{machine}; one process leads N groups, a kube-apiserver with etcd beside it")
     with tempfile.TemporaryDirectory(prefix="leasehold-bench-") as folder, RealServer() as server:
         world = World(options.build, server, folder)
+        if options.slow:
+            compare_slow_writes(world, options.seconds)
+            return
         for measure, (lock, resource, kinds) in MEASURES.items():
             values[measure] = {}
             for kind in kinds:
