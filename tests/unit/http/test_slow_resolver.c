@@ -126,6 +126,10 @@ static void a_refused_address_is_asked_for_again_without_waiting(void **state)
     probe_clear(&probe);
     unsigned asked = atomic_load(&slow_getaddrinfo_calls);
     server_stop(&server);
+    client_get(&client, &probe, "/gone", 300 * MS); /* libcurl 8.22 still sends this one on the connection that has ended */
+    client_finish(&client, &probe);
+    assert_int_not_equal(probe.outcome, TRANSPORT_ANSWERED);
+    probe_clear(&probe);
     int64_t until = clock_now().boot_ns + 1500 * MS;
     while (clock_now().boot_ns < until) {
         client_get(&client, &probe, "/gone", 300 * MS);
