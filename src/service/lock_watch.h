@@ -21,7 +21,7 @@ struct lock_watch {
     struct watch watch;
     struct lock *locks;      /* the locks that it reports on */
     bool shared;             /* it watches all objects of the namespace, not one by its name */
-    struct lock_watch *next; /* in service->watches, if `shared` */
+    struct lock_watch *next; /* in service->watches, if it may open a stream */
     bool began;
     bool was_up; /* at any time */
     bool rests;  /* see lock_watch_rest() */

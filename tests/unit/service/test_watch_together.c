@@ -152,7 +152,8 @@ static void where_it_is_forbidden_each_has_its_own(void **state)
             watch = script_take(w, "GET", ALL);
     }
     script_answer(w, watch, 403, script_status(403, "Forbidden", "no"));
-    script_no_event(w); /* nothing that an operator has to mend */
+    assert_non_null(strstr(leasehold_event_text(script_event(w, LEASEHOLD_EVENT_WARNING)), "without resourceNames"));
+    script_no_event(w);
     bool own[LOCKS] = { false };
     for (int i = 0; i < LOCKS; i++) {
         struct call *c = script_take_watch(w, "fieldSelector=metadata.name%3Dg");
@@ -161,6 +162,64 @@ static void where_it_is_forbidden_each_has_its_own(void **state)
     for (int i = 0; i < LOCKS; i++)
         assert_true(own[i]);
     script_nothing(w);
+    end();
+}
+
+static void count_advice(void *count, int level, const char *line)
+{
+    *(int *)count += level == LEASEHOLD_LOG_WARNING && strstr(line, "without resourceNames");
+}
+
+/* Opens locks of this kind, whose shared watch is forbidden. Returns how often another Role was advised. group[0] is the last lock. */
+static int forbid_sharing(const char *kind, int locks)
+{
+    int advised = 0;
+    w = script_open("lock", kind);
+    leasehold_options_set_log(w->s->options, count_advice, &advised);
+    for (int i = 0; i < locks; i++) {
+        char name[16];
+        snprintf(name, sizeof name, "g%d", i);
+        leasehold_options *o = leasehold_options_new();
+        assert_int_equal(leasehold_options_set(o, "lock-name", name), 0);
+        assert_int_equal(leasehold_group_open(i == locks - 1 ? &group[0] : NULL, w->s, name, LEASEHOLD_CANDIDATE, o), 0);
+        leasehold_options_unref(o);
+    }
+    script_turn(w);
+    for (watch = w->calls; !watch->request.stream;)
+        watch++;
+    assert_null(strstr(watch->path, "fieldSelector"));
+    script_answer(w, watch, 403, script_status(403, "Forbidden", "no"));
+    leasehold_options_set_log(w->s->options, NULL, NULL);
+    return advised;
+}
+
+static void a_wider_role_is_advised_once_and_only_for_leases(void **state)
+{
+    (void)state;
+    assert_int_equal(forbid_sharing("lease", LOCKS), 1);
+    end();
+    assert_int_equal(forbid_sharing("configmap", LOCKS), 0);
+    end();
+}
+
+static int streams(void)
+{
+    int count = 0;
+    for (size_t i = 0; i < w->count; i++)
+        count += w->calls[i].request.stream && w->calls[i].waits;
+    return count;
+}
+
+static void locks_leave_streams_for_rosters(void **state)
+{
+    (void)state;
+    forbid_sharing("lease", 65);
+    assert_int_equal(streams(), 64);
+    group[0] = leasehold_group_unref(group[0]);
+    script_turn(w);
+    assert_int_equal(streams(), 63);
+    script_advance(w, 1000);
+    assert_int_equal(streams(), 64);
     end();
 }
 
@@ -228,6 +287,8 @@ int main(void)
         cmocka_unit_test(the_end_of_the_stream_is_told_to_all),
         cmocka_unit_test(one_that_is_silent_costs_no_watch_where_another_speaks),
         cmocka_unit_test(where_it_is_forbidden_each_has_its_own),
+        cmocka_unit_test(a_wider_role_is_advised_once_and_only_for_leases),
+        cmocka_unit_test(locks_leave_streams_for_rosters),
         cmocka_unit_test(it_stands_until_the_last_lock_has_left),
         cmocka_unit_test(who_comes_later_shares_it),
     };
