@@ -38,6 +38,9 @@ struct leasehold_roster {
     uint64_t checked_version;    /* not 0: `list` only checks that the server has reached this version of a resumed watch */
     uint64_t watch_after_list;   /* `watch.opened` of the first watch after a list; later ones are resumed */
     char *next_page;             /* the server's token for the next page; NULL: request the first page */
+    int64_t list_began_ns;       /* CLOCK_BOOTTIME */
+    bool polls;                  /* the next request is a list, since no watch opens; if the list fails, the watch is tried again */
+    uint32_t timeouts;           /* of the watch, since it was last up */
     int64_t refresh_ns;          /* time between two lists; LEASEHOLD_NEVER: no refresh */
     struct timer refresh;
     struct warned warned[ROSTER_WARNED];

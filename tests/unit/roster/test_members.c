@@ -91,7 +91,7 @@ static void begin(void)
     char items[2000];
     open_with(NULL, NULL);
     snprintf(items, sizeof items, "%s,%s", pod("a", "1", 5, true), pod("b", "1", 7, false));
-    script_answer(w, script_take(w, "GET", "/api/v1/namespaces/default/pods?limit=250"), 200, list(10, "", items));
+    script_answer(w, script_take(w, "GET", "/api/v1/namespaces/default/pods?limit=50"), 200, list(10, "", items));
     watch = script_take_watch(w, "resourceVersion=10");
     assert_string_equal(watch->path, "/api/v1/namespaces/default/pods?watch=true&allowWatchBookmarks=true&resourceVersion=10");
     script_stream_open(w, watch);
@@ -177,7 +177,7 @@ static void pages_make_one_list(void **state)
 {
     (void)state;
     open_with("selector", "app=x,tier=web");
-    struct call *c = script_take(w, "GET", "/pods?limit=250&labelSelector=app%3Dx%2Ctier%3Dweb");
+    struct call *c = script_take(w, "GET", "/pods?limit=50&labelSelector=app%3Dx%2Ctier%3Dweb");
     script_answer(w, c, 200, list(10, "to+ken", pod("a", "1", 5, true)));
     script_no_event(w); /* half a list is none */
     c = script_take(w, "GET", "&continue=to%2Bken");
@@ -191,11 +191,11 @@ static void a_token_that_expired_begins_the_list_anew(void **state)
 {
     (void)state;
     open_with(NULL, NULL);
-    script_answer(w, script_take(w, "GET", "limit=250"), 200, list(10, "t", pod("a", "1", 5, true)));
+    script_answer(w, script_take(w, "GET", "limit=50"), 200, list(10, "t", pod("a", "1", 5, true)));
     script_answer(w, script_take(w, "GET", "continue=t"), 410, script_status(410, "Expired", "the token is too old"));
     script_no_event(w);
     script_advance(w, 200);
-    script_answer(w, script_take(w, "GET", "limit=250"), 200, list(20, "", pod("b", "1", 12, true)));
+    script_answer(w, script_take(w, "GET", "limit=50"), 200, list(20, "", pod("b", "1", 12, true)));
     tells("b", "+b");
     watch = script_take_watch(w, "resourceVersion=20");
     end();
@@ -205,7 +205,7 @@ static void nobody_is_told_once(void **state)
 {
     (void)state;
     open_with(NULL, NULL);
-    script_answer(w, script_take(w, "GET", "limit=250"), 200, list(10, "", ""));
+    script_answer(w, script_take(w, "GET", "limit=50"), 200, list(10, "", ""));
     tells("", "");
     watch = script_take_watch(w, "resourceVersion=10");
     end();
@@ -248,7 +248,7 @@ static void a_version_that_is_gone_wants_a_list(void **state)
             script_answer(w, script_take_watch(w, "resourceVersion=10"), 410, script_status(410, "Expired", "too old"));
             script_advance(w, 200);
         }
-        script_answer(w, script_take(w, "GET", "limit=250"), 200, list(50, "", pod("c", "1", 44, true)));
+        script_answer(w, script_take(w, "GET", "limit=50"), 200, list(50, "", pod("c", "1", 44, true)));
         tells("c", "-a-b+c");
         watch = script_take_watch(w, "resourceVersion=50");
         script_no_event(w);
@@ -270,7 +270,7 @@ static void a_revision_that_went_back_wants_a_list(void **state)
     script_answer(w, script_take(w, "GET", "/pods?limit=1"), 200, list(9, "more", pod("x", "1", 2, true)));
     assert_true(watch->cancelled);
 
-    script_answer(w, script_take(w, "GET", "limit=250"), 200, list(8, "", pod("a", "1", 5, true)));
+    script_answer(w, script_take(w, "GET", "limit=50"), 200, list(8, "", pod("a", "1", 5, true)));
     tells("a", "-b");
     script_stream_open(w, watch = script_take_watch(w, "resourceVersion=8"));
     script_stream(w, watch, event("ADDED", pod("c", "1", 9, true)));
@@ -325,7 +325,7 @@ static void the_list_is_refreshed(void **state)
     script_nothing(w);
     pass_minutes(1);
     assert_true(watch->cancelled); /* before the list is asked for */
-    script_answer(w, script_take(w, "GET", "limit=250"), 200, list(20, "", pod("a", "1", 5, true)));
+    script_answer(w, script_take(w, "GET", "limit=50"), 200, list(20, "", pod("a", "1", 5, true)));
     tells("a", "-b");
     watch = script_take_watch(w, "resourceVersion=20");
     script_stream_open(w, watch);
@@ -340,7 +340,7 @@ static void the_refresh_can_be_turned_off(void **state)
     static const char *const off[] = { "0", "0s", "-1s", "-30m" };
     for (size_t i = 0; i < sizeof off / sizeof *off; i++) {
         open_with("watch-refresh-interval", off[i]);
-        script_answer(w, script_take(w, "GET", "limit=250"), 200, list(10, "", ""));
+        script_answer(w, script_take(w, "GET", "limit=50"), 200, list(10, "", ""));
         watch = script_take_watch(w, "resourceVersion=10");
         script_stream_open(w, watch);
         tells("", "");
@@ -356,7 +356,7 @@ static void only_the_ready_where_they_count(void **state)
     char items[2000];
     open_with("member-pods", "ready");
     snprintf(items, sizeof items, "%s,%s", pod("a", "1", 5, true), pod("b", "1", 7, false));
-    script_answer(w, script_take(w, "GET", "limit=250"), 200, list(10, "", items));
+    script_answer(w, script_take(w, "GET", "limit=50"), 200, list(10, "", items));
     watch = script_take_watch(w, "resourceVersion=10");
     script_stream_open(w, watch);
     tells("a", "+a");
@@ -379,7 +379,7 @@ static void what_is_forbidden_is_told_once_and_tried_again(void **state)
     (void)state;
     open_with(NULL, NULL);
     for (int i = 0; i < 3; i++) {
-        script_answer(w, script_take(w, "GET", "limit=250"), 403, script_status(403, "Forbidden", "pods is forbidden"));
+        script_answer(w, script_take(w, "GET", "limit=50"), 403, script_status(403, "Forbidden", "pods is forbidden"));
         if (i == 0)
             warns("forbids to list pods in namespace default: add a rule to the Role: apiGroups: [\"\"], resources: [\"pods\"], verbs: "
                   "[\"list\", \"watch\"], or check its binding (it says: pods is forbidden)");
@@ -388,13 +388,13 @@ static void what_is_forbidden_is_told_once_and_tried_again(void **state)
         script_nothing(w);
         script_advance(w, 1000 << i);
     }
-    script_answer(w, script_take(w, "GET", "limit=250"), 200, list(10, "", pod("a", "1", 5, true)));
+    script_answer(w, script_take(w, "GET", "limit=50"), 200, list(10, "", pod("a", "1", 5, true)));
     tells("a", "+a");
     /* Where only watching is forbidden, lists tell who is there. */
     script_answer(w, script_take_watch(w, "resourceVersion=10"), 403, script_status(403, "Forbidden", "no"));
     warns("forbids to watch pods");
     script_advance(w, 30000);
-    script_answer(w, script_take(w, "GET", "limit=250"), 200, list(20, "", ""));
+    script_answer(w, script_take(w, "GET", "limit=50"), 200, list(20, "", ""));
     tells("", "-a");
     watch = script_take_watch(w, "resourceVersion=20");
     end();
@@ -414,16 +414,16 @@ static void bad_answers_are_told(void **state)
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         open_with(NULL, NULL);
-        script_answer(w, script_take(w, "GET", "limit=250"), cases[i].status, cases[i].body);
+        script_answer(w, script_take(w, "GET", "limit=50"), cases[i].status, cases[i].body);
         warns(cases[i].message);
         script_nothing(w);
         end();
     }
     open_with(NULL, NULL);
-    script_fail(w, script_take(w, "GET", "limit=250"), TRANSPORT_NOT_SENT, "nobody is there");
+    script_fail(w, script_take(w, "GET", "limit=50"), TRANSPORT_NOT_SENT, "nobody is there");
     warns("nobody is there");
     script_advance(w, 200);
-    script_answer(w, script_take(w, "GET", "limit=250"), 200, list(10, "", "null"));
+    script_answer(w, script_take(w, "GET", "limit=50"), 200, list(10, "", "null"));
     warns("ignoring a Pod in the list without a readable name, uid or version");
     tells("", "");
     watch = script_take_watch(w, "resourceVersion=10");
@@ -471,7 +471,88 @@ static void a_start_that_fails_is_tried_again(void **state)
     script_turn(w);
     warns("cannot list pods in namespace default");
     script_advance(w, 1000);
-    script_take(w, "GET", "limit=250");
+    script_take(w, "GET", "limit=50");
+    end();
+}
+
+static int advised;
+
+static void count_advice(void *user, int level, const char *line)
+{
+    (void)user;
+    advised += level == LEASEHOLD_LOG_WARNING && strstr(line, "watches do not arrive");
+}
+
+/* Lets 13 watches time out. Returns the requests: w for a watch, L for a list. */
+static const char *hold_watches_back(bool lists_pass)
+{
+    static char trace[64];
+    size_t size = 0;
+    begin();
+    advised = 0;
+    leasehold_options_set_log(w->s->options, count_advice, NULL);
+    script_fail(w, watch, TRANSPORT_BROKEN, "reset");
+    for (int watches = 0; watches < 13 && size < sizeof trace - 1;) {
+        script_advance(w, 10000);
+        struct call *c = script_take(w, "GET", "");
+        watches += c->request.stream;
+        trace[size++] = c->request.stream ? 'w' : 'L';
+        if (lists_pass && !c->request.stream)
+            script_answer(w, c, 200, list(20, "", pod("a", "1", 5, true)));
+        else
+            script_fail(w, c, TRANSPORT_TIMED_OUT, "no answer");
+    }
+    trace[size] = '\0';
+    return trace;
+}
+
+static void lists_replace_watches_that_are_held_back(void **state)
+{
+    (void)state;
+    assert_string_equal(hold_watches_back(true), "wLwLwwLwwwwLwwwwLw");
+    warns("no answer");
+    tells("a", "-b");
+    warns("watches do not arrive");
+    assert_int_equal(advised, 1);
+    end();
+}
+
+static void a_server_that_hangs_gets_few_lists(void **state)
+{
+    (void)state;
+    assert_string_equal(hold_watches_back(false), "wLwLwwLwwwwLwwwwLw");
+    assert_int_equal(advised, 0);
+    script_advance(w, 5000);
+    script_take_watch(w, "resourceVersion=10");
+    end();
+}
+
+static void a_roster_without_a_stream_warns_and_lists(void **state)
+{
+    (void)state;
+    begin();
+    script_advance(w, 2000);
+    w->refuse_starts = 1;
+    script_fail(w, watch, TRANSPORT_BROKEN, "reset");
+    warns("no stream");
+    script_advance(w, 1000);
+    script_take(w, "GET", "limit=50");
+    end();
+}
+
+/* Each page takes 10 s, and the server keeps the token for five minutes. */
+static void a_slow_server_lists_5000_pods_in_few_pages(void **state)
+{
+    (void)state;
+    open_with(NULL, NULL);
+    for (long left = 5000, seconds = 0; left > 0; seconds += 10) {
+        assert_true(seconds < 300);
+        struct call *c = script_take(w, "GET", "");
+        left -= strtol(strstr(c->path, "limit=") + strlen("limit="), NULL, 10);
+        script_advance(w, 10000);
+        script_answer(w, c, 200, list(10, left > 0 ? "t" : "", ""));
+    }
+    script_take_watch(w, "resourceVersion=10");
     end();
 }
 
@@ -509,7 +590,7 @@ static void given_up_and_opened_again_before_its_turn(void **state)
     assert_int_equal(leasehold_roster_open(&r, w->s, NULL), 0);
     script_turn(w);
     assert_true(watch->cancelled);
-    script_answer(w, script_take(w, "GET", "limit=250"), 200, list(20, "", pod("z", "1", 12, true)));
+    script_answer(w, script_take(w, "GET", "limit=50"), 200, list(20, "", pod("z", "1", 12, true)));
     tells("z", "+z");
     watch = script_take_watch(w, "resourceVersion=20");
     end();
@@ -570,6 +651,10 @@ int main(void)
         cmocka_unit_test(bad_answers_are_told),
         cmocka_unit_test(bad_servers_are_not_hammered),
         cmocka_unit_test(a_start_that_fails_is_tried_again),
+        cmocka_unit_test(lists_replace_watches_that_are_held_back),
+        cmocka_unit_test(a_server_that_hangs_gets_few_lists),
+        cmocka_unit_test(a_roster_without_a_stream_warns_and_lists),
+        cmocka_unit_test(a_slow_server_lists_5000_pods_in_few_pages),
         cmocka_unit_test(the_same_settings_are_the_same_roster),
         cmocka_unit_test(given_up_and_opened_again_before_its_turn),
         cmocka_unit_test(a_service_that_stops_ends_it_and_what_is_known_stays),
