@@ -178,6 +178,7 @@ PLAYED = [
     Program("examples/only_one_works.c", "", "c", step(r'printf\("work.*\)'), arguments=ENDLESS),
     Program("examples/own_loop.c", "", "c", step(r'printf\("tick.*\)'), arguments=ENDLESS),
     Program("examples/pausing.c", "", "c", step(r'printf\("piece.*\)'), arguments=ENDLESS),
+    Program("examples/shards.c", "", "c", step(r'printf\("work.*\)') + (('.*"balance".*', ""),), arguments="reports"),
     Program("examples/cluster.c", "", "c", step(r'printf\("work.*\)'), arguments=ENDLESS),
     Program("examples/service-c/main.c", "", "c", step(r'printf\("report.*\)'), 'BLOCK\n#include "reports.c"', needs="libmicrohttpd"),
 
