@@ -20,6 +20,7 @@ COSTS = {
     "binary": "the program without symbols",
     "groups_lease": "many groups in one process, a Lease for each",
     "groups_configmap": "many groups in one process and one ConfigMap",
+    "shards": "five members share 64 shards: seconds without a worker, and moves",
     "herd": "the leader hands over while many wait",
     "camel_no_takeover": "Camel's routes: handovers in which the standby did not acquire every Lease",
     "server_puts": "PUTs of a Lease by the server",
