@@ -29,7 +29,7 @@ PODS = f"/api/v1/namespaces/{NAMESPACE}/pods"
 START_S, PRE_STOP_S = 2, 3  # until a new Pod is ready; from its deletion until TERM
 NODE_GRACE_S = 50  # until Kubernetes marks the Pods of a silent node as unready
 REST_S = 5  # more than two retry periods
-RUN_S = 170
+SETTLE_S = 60
 
 
 class Member:
@@ -120,9 +120,9 @@ class Deployment:
         return gaps
 
 
-def measure(deployment: Deployment, deadline: float) -> dict[str, list[dict[str, float]]]:
+def measure(deployment: Deployment) -> dict[str, list[dict[str, float]]]:
     def settle() -> None:
-        wait_for(deployment.rests, lambda: f"even shares at rest, found {deployment.shares()}", deadline - boottime(), every_s=0.25)
+        wait_for(deployment.rests, lambda: f"even shares at rest, found {deployment.shares()}", SETTLE_S, every_s=0.25)
 
     deployment.add(MEMBERS)
     settle()
@@ -148,7 +148,7 @@ def main() -> None:
     machine = results.machine()
     print(machine, flush=True)
     with RealServer() as server, contextlib.closing(Deployment(server, options.build.resolve(strict=True))) as deployment:
-        values = measure(deployment, boottime() + RUN_S)
+        values = measure(deployment)
     if options.json:
         results.write(options.json, "shards", {"shards": values}, machine)
 
