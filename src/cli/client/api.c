@@ -124,6 +124,36 @@ void api_request(struct api *api, const char *method, const char *path, const ch
         *ret = (struct api_answer){ .message = "out of memory" };
 }
 
+enum probe { PROBE_WAITS, PROBE_OPEN, PROBE_ENDED, PROBE_TIMED_OUT };
+
+static void on_probe_open(void *probe, leasehold_time received)
+{
+    (void)received;
+    *(enum probe *)probe = PROBE_OPEN;
+}
+
+static void on_probe_answer(void *probe, const struct transport_answer *answer)
+{
+    *(enum probe *)probe = answer->outcome == TRANSPORT_TIMED_OUT ? PROBE_TIMED_OUT : PROBE_ENDED;
+}
+
+bool api_watch_times_out(struct api *api, const char *path, int64_t timeout_ns)
+{
+    static const struct transport_handler handler = { .on_open = on_probe_open, .on_answer = on_probe_answer };
+    struct transport t = http_transport_interface(api->connection.http);
+    struct transport_request request = { .method = "GET", .path = path, .limit_ns = timeout_ns, .stream = true };
+    struct transport_call *call;
+    enum probe probe = PROBE_WAITS;
+    if (t.operations->start(t.data, &request, &handler, &probe, &call) < 0)
+        return false;
+    while (probe == PROBE_WAITS)
+        if (loop_wait(api->connection.loop, LEASEHOLD_NEVER) < 0 || loop_dispatch(api->connection.loop) < 0)
+            break;
+    if (probe == PROBE_WAITS || probe == PROBE_OPEN)
+        t.operations->cancel(t.data, call);
+    return probe == PROBE_TIMED_OUT;
+}
+
 void api_answer_clear(struct api_answer *answer)
 {
     free(answer->body);
