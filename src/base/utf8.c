@@ -36,7 +36,7 @@ size_t utf8_decode(const char *text, uint32_t *ret)
     return size;
 }
 
-size_t utf8_encode(uint32_t c, char *ret)
+size_t utf8_from_code_point(uint32_t c, char *ret)
 {
     static const unsigned char first[] = { [2] = 0xc0, [3] = 0xe0, [4] = 0xf0 };
     size_t size = 1U + (c >= 0x80) + (c >= 0x800) + (c >= 0x10000);

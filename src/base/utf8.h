@@ -10,7 +10,7 @@
 size_t utf8_decode(const char *text, uint32_t *ret);
 
 /* Writes one character, without checking it. Returns its size: 1 to 4 bytes. */
-size_t utf8_encode(uint32_t c, char *ret);
+size_t utf8_from_code_point(uint32_t c, char *ret);
 
 /* JSON can hold only valid text. So check all text of our own before it is written into an object. */
 bool utf8_is_valid(const char *text);

@@ -78,7 +78,7 @@ static const char *decode_unicode(const char *from, char **to)
         c = 0x10000 + ((c - 0xd800) << 10) + (low - 0xdc00);
         from += 6;
     }
-    *to += utf8_encode(c ? c : 0x7f, *to); /* a string cannot have NUL; a setting rejects DEL, too */
+    *to += utf8_from_code_point(c ? c : 0x7f, *to); /* a string cannot have NUL; a setting rejects DEL, too */
     return from;
 }
 
