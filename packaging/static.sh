@@ -37,6 +37,22 @@ start_afresh()
     rm "$packages"/linux-libc-dev_*.deb # it has only headers, and sbom.py lists each package in this folder as linked
 }
 
+names_in() # ARCHIVE...
+{
+    "$system-nm" --quiet --extern-only --defined-only --format=just-symbols "$@" | sort -u
+}
+
+# If we define a function that a library has for its own use, the linker gives ours to the library, and says nothing.
+check_names()
+{
+    names_in "$libraries"/lib/*.a "$archives"/libc.a "$archives"/libjansson.a "$archives"/libyaml.a "$archives"/libevent.a >"$build/names"
+    if names_in "$build"/src/*/*.a "$build"/src/fake/*/*.a | grep -Fx -f "$build/names" >&2; then
+        echo "static: both src/ and a library define the names above; rename ours" >&2
+        rm "$build/leasehold"
+        exit 1
+    fi
+}
+
 if newest=$(download --print-uris); then
     [ "$newest" = "$(cat "$packages/list" 2>/dev/null)" ] || start_afresh
     echo "$newest" >"$packages/list"
@@ -58,5 +74,6 @@ PKG_CONFIG_PATH='' PKG_CONFIG_LIBDIR=$archives/pkgconfig PKG_CONFIG_SYSROOT_DIR=
     -DCMAKE_EXE_LINKER_FLAGS="${LDFLAGS:-} -static-pie -B\"$archives\"" "$@"
 rm -f "$build/leasehold" # the libraries of static-libs.sh may be older than it
 cmake --build "$build" -j "${JOBS:-$(nproc)}" --target leasehold-cli -- ${NINJA_QUIET:+"$NINJA_QUIET"}
+check_names
 "$system-strip" "$build/leasehold"
 echo "$build/leasehold"
