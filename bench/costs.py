@@ -8,13 +8,13 @@ import pathlib
 import re
 import time
 
-from fleet import PATIENCE_S, ClientGo, Fleet, Ours, OursFast
+from fleet import PATIENCE_S, ClientGo, Fleet, Ours, OursFast, OursInjected
 from support.process import name_of, tree_of, wait_for
 from support.proxy import Proxy
 
 REPLICAS = (3, 4, 11, 51)  # three as people run them; a leader with 3, 10 and 50 standbys
 SETTLE_S = 10
-COUNTED = (Ours, OursFast, ClientGo)
+COUNTED = (Ours, OursInjected, OursFast, ClientGo)
 
 
 @contextlib.contextmanager

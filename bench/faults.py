@@ -18,22 +18,20 @@ import multiprocessing
 import os
 import pathlib
 import random
-import re
 import shutil
 import signal
 import statistics
 import sys
 import tempfile
 import time
-import urllib.request
 from collections.abc import Collection, Iterator, Mapping
 from operator import methodcaller
 from typing import Any, Callable
 
 import peers
 import results
-from fleet import PATIENCE_S, ClientGo, Fleet, Ours, OursFast, OursOutliving, OursPausing, OursReleased, Standing, with_options
-from interop.electors import Stand, client_go
+from fleet import PATIENCE_S, ClientGo, Fleet, Ours, OursFast, OursInjected, OursOutliving, OursPausing, Standing
+from interop.electors import client_go
 from interop.realserver import RESTRICTED, ApiError, RealServer
 from interop.stages_world import SECOND, boot_ns
 from measures import RETRY_S
@@ -56,31 +54,15 @@ class UnreleasingClientGo(ClientGo):
     command = staticmethod(client_go("elector", "-request-timeout", "5s"))
 
 
-class OursInjected(OursReleased):
-    """With the options and the sidecar of deploy/app-injected.yaml."""
+class RestartingClientGo(ClientGo):
+    """Takes a new identity after each loss, as a controller that exits and is restarted at once."""
 
-    kind = "leasehold-injected"
-
-    def command(self, stand: Stand) -> list[Any]:
-        return with_options(super().command(stand), "--http=127.0.0.1:0", "--drain-timeout=30s", f"--revision={self.fleet.revision}")
-
-    def is_ready(self) -> bool:
-        port = re.search(r"serving on port (\d+)\n", self.text())
-        if not port:
-            return False
-        try:
-            with urllib.request.urlopen(f"http://127.0.0.1:{port[1]}/readyz", timeout=1):
-                return True
-        except OSError:
-            return False
-
-    def crash(self) -> None:
-        """The sidecar dies with the machine."""
-        self.helper.kill()
-        super().crash()
+    kind = "client-go-restarting"
+    command = staticmethod(client_go("elector", "-release-on-cancel", "-request-timeout", "5s", "-new-identity"))
 
 
-KINDS = {kind.kind: kind for kind in (Ours, OursInjected, OursPausing, OursOutliving, OursFast, LimitedClientGo, UnreleasingClientGo)}
+COLUMNS = {kind.kind: kind for kind in (Ours, OursInjected, OursPausing, OursOutliving, OursFast, LimitedClientGo, UnreleasingClientGo)}
+KINDS = {**COLUMNS, RestartingClientGo.kind: RestartingClientGo}
 STEADY_S = 4  # so long each group has had one worker when a fault begins
 PAUSE_S = 0.3  # a worker without a stamp for longer does not work
 Found = dict[str, list[tuple[float, float]]]  # by kind: what judge() returns, for each group and round
@@ -414,4 +396,4 @@ def table(script: str, faults: Mapping[str, Callable[[Stage], int]], row: Callab
 
 
 if __name__ == "__main__":
-    sys.exit(table("faults", FAULTS, play, read_options(__doc__, FAULTS, KINDS)))
+    sys.exit(table("faults", FAULTS, play, read_options(__doc__, FAULTS, COLUMNS)))

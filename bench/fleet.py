@@ -5,9 +5,12 @@ For the benchmarks. What one is called and how it is started: the classes in the
 import bisect
 import json
 import random
+import re
 import signal
 import subprocess
 import time
+import urllib.request
+from typing import Any
 
 from interop import electors, stages_world
 from interop.electors import PODS, Stand, create_pod
@@ -181,14 +184,13 @@ class Released(Candidate):
 
     def __init__(self, fleet, name):
         super().__init__(fleet, name)
-        words = [self.program, "release", fleet.lock, "--kubeconfig", self.kubeconfig, "-n", NAMESPACE, "--local-lock", self.lock_of(self.stamps_path),
+        words = [self.program, "release", fleet.lock, "--kubeconfig", self.kubeconfig, "-n", NAMESPACE, "--local-lock", self.lock_of(name),
                  "--keep-running", "--children-hold-lock", "--lease-duration", f"{fleet.settings[0]}s"]
         self.helper = subprocess.Popen([str(word) for word in words], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
                                        preexec_fn=die_with_parent)
 
-    @staticmethod
-    def lock_of(stamps):
-        return stamps.with_suffix(".lock")
+    def lock_of(self, name):
+        return self.fleet.folder / f"{name}.lock"
 
     def forget(self):
         self.helper.terminate()
@@ -201,9 +203,32 @@ class OursReleased(Released):
 
     kind = "leasehold-released"
 
-    @classmethod
-    def command(cls, stand):
-        return ours(cls.program, "--local-lock", cls.lock_of(stand.stamps))(stand)
+    def command(self, stand):
+        return ours(self.program, "--local-lock", self.lock_of(stand.identity))(stand)
+
+
+class OursInjected(OursReleased):
+    """With the options and the sidecar of deploy/app-injected.yaml."""
+
+    kind = "leasehold-injected"
+
+    def command(self, stand: Stand) -> list[Any]:
+        return with_options(super().command(stand), "--http=127.0.0.1:0", "--drain-timeout=30s", f"--revision={self.fleet.revision}")
+
+    def is_ready(self) -> bool:
+        port = re.search(r"serving on port (\d+)\n", self.text())
+        if not port:
+            return False
+        try:
+            with urllib.request.urlopen(f"http://127.0.0.1:{port[1]}/readyz", timeout=1):
+                return True
+        except OSError:
+            return False
+
+    def crash(self) -> None:
+        """The sidecar dies with the machine."""
+        self.helper.kill()
+        super().crash()
 
 
 class LibraryReleased(Released):
@@ -212,10 +237,9 @@ class LibraryReleased(Released):
     kind = "library-released"
     worker_program = None  # tests/e2e/library_stamper.c
 
-    @classmethod
-    def command(cls, stand):
-        return [cls.worker_program, stand.stamps, stand.lock, "--kubeconfig", stand.kubeconfig, "--namespace", NAMESPACE, "--identity", stand.identity,
-                *times_of(stand), "--local-lock", cls.lock_of(stand.stamps)]
+    def command(self, stand):
+        return [self.worker_program, stand.stamps, stand.lock, "--kubeconfig", stand.kubeconfig, "--namespace", NAMESPACE, "--identity", stand.identity,
+                *times_of(stand), "--local-lock", self.lock_of(stand.identity)]
 
     def crash(self):
         self.process.send_signal(signal.SIGSEGV)

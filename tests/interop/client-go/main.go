@@ -97,6 +97,7 @@ func main() {
 	releaseOnCancel := flag.Bool("release-on-cancel", false, "give the Lease back on TERM")
 	requestTimeout := flag.Duration("request-timeout", 0, "none: a request may take as long as it likes")
 	stampsPath := flag.String("stamps", "", "`file` the worker appends to; none: it only waits")
+	newIdentity := flag.Bool("new-identity", false, "take another identity after each loss, as a restarted controller does")
 	flag.Parse()
 	if *lease == "" || *identity == "" || flag.NArg() != 0 {
 		fatal("-lease and -identity are needed, and arguments are not taken")
@@ -177,6 +178,9 @@ func main() {
 				OnNewLeader: func(leader string) { tell.tell("leader", leader) },
 			},
 		})
+		if *newIdentity {
+			lock.LockConfig.Identity = fmt.Sprintf("%s_%d", *identity, bootNs())
+		}
 	}
 	tell.tell("closed", "")
 }
