@@ -107,7 +107,7 @@ spec:
           timeoutSeconds: 7
         readinessProbe:
           httpGet:
-            path: /readyz
+            path: /readyz?worker
             port: leasehold
           periodSeconds: 1
           timeoutSeconds: 7
@@ -172,3 +172,4 @@ spec:
       terminationGracePeriodSeconds: 40
   strategy:
     type: Recreate
+  minReadySeconds: 10

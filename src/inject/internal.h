@@ -39,6 +39,8 @@ bool inject_report(json_t *list, const char *format, ...) __attribute__((format(
 
 /* workload.c */
 bool inject_find_workload(struct inject *j);
+/* True if the workload has Helm's label. Helm adds a missing one only after its post-renderer. */
+bool inject_is_chart(const struct inject *j);
 /* True if `object` is of this kind, and may be in the namespace of the workload. */
 bool inject_is_nearby(const struct inject *j, json_t *object, const char *kind);
 json_t *inject_find_nearby(const struct inject *j, const char *kind, const char *name);

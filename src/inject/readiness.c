@@ -10,16 +10,19 @@ enum {
     DEFAULT_PROGRESS_DEADLINE_S = 600, /* Kubernetes' */
 };
 
-/* Helm 3 ignores minReadySeconds, so it needs a second Pod to wait for. Parallel StatefulSets can ignore it, too. */
-static bool waits_for_min_ready(const struct inject *j)
+/* Helm 3 ignores minReadySeconds, so it needs a second Pod to wait for. Parallel StatefulSets can ignore it, too.
+ * Recreate leaves no old Pod to keep. With the same probe in both steps, the second step only adds Pods. */
+static bool may_serve_in_trial(const struct inject *j)
 {
     json_int_t replicas = j->request->replicas ? j->request->replicas : tree_number(j->workload, "spec.replicas", 1);
     if (replicas == 0) /* says nothing of how many it will have */
         return tree_is(j->container, PATH, BY_WORKER);
     if (tree_is(j->workload, "kind", "StatefulSet"))
         return replicas > 1 && !tree_is(j->workload, "spec.podManagementPolicy", "Parallel");
+
     bool was_rolling = j->was_wrapped && !tree_is(j->workload, "spec.strategy.type", "Recreate");
-    return replicas > 1 && (j->request->replicas || was_rolling);
+    bool recreates = !j->request->replicas && !was_rolling;
+    return replicas > 1 || (recreates && !inject_is_chart(j));
 }
 
 void inject_plan_readiness(struct inject *j)
@@ -33,7 +36,7 @@ void inject_plan_readiness(struct inject *j)
     bool is_given = tree_get(j->options, "--healthy-after");
     bool is_unknown = !is_given && tree_find(tree_get(j->container, "env"), "name", "LEASEHOLD_HEALTHY_AFTER");
     bool is_too_short = !is_given && !is_unknown && own_s > USUAL_HEALTHY_S;
-    j->serves_in_trial = waits_for_min_ready(j) && !is_unknown;
+    j->serves_in_trial = may_serve_in_trial(j) && !is_unknown;
     if (is_too_short && j->serves_in_trial)
         tree_set(j->options, "--healthy-after", json_sprintf("%llds", own_s));
     else if (is_too_short && j->request->replicas)

@@ -25,8 +25,7 @@ static const char *target_of(const struct inject *j, char ret[MESSAGE_MAX])
 
 static const char *helm_advice(const struct inject *j)
 {
-    bool is_chart = tree_is(json_object_get(tree_get(j->workload, "metadata.labels"), "app.kubernetes.io/managed-by"), "", "Helm");
-    return is_chart ? "; keep inject as post-renderer, since a `helm upgrade` without it unwraps the application" : "";
+    return inject_is_chart(j) ? "; keep inject as post-renderer, since a `helm upgrade` without it unwraps the application" : "";
 }
 
 /* ---- volumes ---- */

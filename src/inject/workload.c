@@ -30,6 +30,11 @@ static bool collect(struct inject *j, json_t *list)
     return true;
 }
 
+bool inject_is_chart(const struct inject *j)
+{
+    return tree_is(json_object_get(tree_get(j->workload, "metadata.labels"), "app.kubernetes.io/managed-by"), "", "Helm");
+}
+
 bool inject_is_nearby(const struct inject *j, json_t *object, const char *kind)
 {
     const char *ours = tree_text(j->workload, "metadata.namespace"), *its = tree_text(object, "metadata.namespace");

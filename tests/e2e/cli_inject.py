@@ -116,6 +116,16 @@ def test_old_pods_stay_until_the_proof(own, options, min_ready, healthy_after):
     assert inject("--replicas=3", text=one) == three
 
 
+@pytest.mark.parametrize(("own", "options"), [(0, ""), (60, ""), (0, "--healthy-after=1m"), (0, "--outlive=1h")])
+def test_the_second_step_keeps_the_pod_of_the_first(own, options):
+    def template(text):
+        return re.search(r"(?m)^  template:\n(    .*\n)+", text)[0]
+    original = APP + f"  minReadySeconds: {own}\n"
+    first = inject(*options.split(), text=original)
+    for text in original, first:
+        assert template(inject("--replicas=3", *options.split(), text=text)) == template(first)
+
+
 def test_min_ready_seconds_follow_later_changes():
     three = inject("--replicas=3")
     assert readiness(inject("--healthy-after=1m", text=three)) == ("/readyz?worker", "65", "1m")

@@ -198,7 +198,7 @@ def test_each_field_of_the_old_probes_is_replaced_or_null():
     output = flat(inject([workload(**PROBES)]))
     assert "startupProbe: httpGet: path: /livez port: leasehold periodSeconds: 1 timeoutSeconds: 7 failureThreshold: 60 exec: null" in output
     assert "livenessProbe: httpGet: path: /livez port: leasehold scheme: null periodSeconds: 10 timeoutSeconds: 7" in output
-    assert "path: /readyz port: leasehold periodSeconds: 1 timeoutSeconds: 7 tcpSocket: null initialDelaySeconds: null" in output
+    assert "path: /readyz?worker port: leasehold periodSeconds: 1 timeoutSeconds: 7 tcpSocket: null initialDelaySeconds: null" in output
     assert not re.search("null|startupProbe", inject([workload()]))
 
 

@@ -156,10 +156,10 @@ def original(kind):
     return text_of(SERVICE, application)
 
 
-def check_nothing_remains(app):
+def check_nothing_remains(app, awaits_proof):
     container = app.wrapped_pod()["containers"][0]
     assert container["livenessProbe"] == probe("/livez", 10)
-    assert container["readinessProbe"] == probe("/readyz", 1)
+    assert container["readinessProbe"] == probe("/readyz" if awaits_proof else "/readyz?worker", 1)
     assert container["startupProbe"] == probe("/livez", 1, 60)
     assert container["securityContext"] == {"capabilities": {"add": ["KILL"]}}
     assert all(one["spec"]["strategy"] == {"type": "Recreate"} for one in app.items("deployments", "apis/apps/v1"))
@@ -204,7 +204,7 @@ def test_kubectl_leaves_nothing(server, kind, first, then, is_patched):
         app.send(app.inject(app.original, *options), *then)
 
     apply()
-    check_nothing_remains(app)
+    check_nothing_remains(app, awaits_proof=kind == "StatefulSet")
     if first == OTHER_MANAGER:
         check_later_removals(app, apply)
 
@@ -224,7 +224,7 @@ def test_nothing_of_a_release_remains(server, tools, tmp_path, helm, then):
         chart.upgrade("--post-renderer=leasehold", "--post-renderer-args=--image=leasehold:test")
     else:
         chart.inject()
-    check_nothing_remains(app)
+    check_nothing_remains(app, awaits_proof=then == "kubectl")  # only the object in the cluster has Helm's label
     if then == "helm":
         check_later_removals(app, chart.inject)
 

@@ -166,6 +166,7 @@ def test_flux_needs_no_preparation_for_recreate(server):
 
 def test_the_revert_of_an_unfinished_second_step_waits_for_its_replica_set(server):
     app = Flux(server)
+    app.edit("metadata: {labels: {app.kubernetes.io/managed-by: Helm}}")  # otherwise both steps have the same ReplicaSet
     app.sync(app.inject(app.original))
     app.first()
     app.sync(app.inject(app.original, "--replicas=3"))

@@ -113,6 +113,7 @@ class Application:
         assert self.workload.startswith("StatefulSet/") or scaled["strategy"]["rollingUpdate"]["maxUnavailable"] == 0
         assert scaled["minReadySeconds"] == 10
         assert json.dumps(scaled["template"]) == json.dumps(wrapped["template"]).replace('"/readyz"', '"/readyz?worker"')
+        assert self.workload.startswith("StatefulSet/") or "Helm" in original or scaled["template"] == wrapped["template"]
 
     def unwrap(self, original):
         template = json.dumps(self.apply(original)["template"])

@@ -7,8 +7,8 @@ endif()
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
 # The tests notice a rollout that could have two workers, lose its old Pods before the proof, or get its new Pods evicted.
-set(names rolling_first_step standbys_beside_unwrapped old_pods_go_in_trial our_limit_evicts)
-set(sources rollout.c rollout.c readiness.c resources.c)
+set(names rolling_first_step standbys_beside_unwrapped old_pods_go_in_trial helm_misses_a_broken_first_step our_limit_evicts)
+set(sources rollout.c rollout.c readiness.c readiness.c resources.c)
 foreach(name source IN ZIP_LISTS names sources)
   set(file ${CMAKE_CURRENT_SOURCE_DIR}/mutations/${name}.mutation)
   set(out ${CMAKE_CURRENT_BINARY_DIR}/mutants/${name})

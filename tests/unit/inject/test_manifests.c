@@ -250,11 +250,8 @@ static void rollout_serves_in_the_trial_only_if_old_pods_stay(void **state)
     CHECK(.request = two, .top = "kind: StatefulSet", .has = BY_WORKER);
     CHECK(.container = released, .spec = "replicas: 3", .has = BY_WORKER);
 
-    CHECK(.has = BY_PROOF, .lacks = "minReadySeconds");
     CHECK(.request.replicas = 1, .has = BY_PROOF, .lacks = "minReadySeconds");
-    CHECK(.spec = "replicas: 3", .has = BY_PROOF);
     CHECK(.container = released, .has = BY_PROOF);
-    CHECK(.container = released, .spec = "replicas: 3, strategy: {type: Recreate}", .has = BY_PROOF);
     CHECK(.request = two, .top = "kind: StatefulSet", .spec = "podManagementPolicy: Parallel", .has = BY_PROOF);
     CHECK(.request = two, .container = "env: [{name: LEASEHOLD_HEALTHY_AFTER, value: 1m}]", .has = BY_PROOF);
 
@@ -264,6 +261,25 @@ static void rollout_serves_in_the_trial_only_if_old_pods_stay(void **state)
     CHECK(.request = two, .spec = "minReadySeconds: soon", .error = "whole number");
     CHECK(.request = two, .spec = "progressDeadlineSeconds: 10", .has = "progressDeadlineSeconds: 20");
     CHECK(.request = two, .spec = "progressDeadlineSeconds: 11", .has = "progressDeadlineSeconds: 11");
+}
+
+static void rollout_by_recreate_serves_in_the_trial_unless_helm_would_miss_a_failure(void **state)
+{
+    (void)state;
+    const char *chart = "metadata: {name: app, labels: {app.kubernetes.io/managed-by: Helm}}";
+    const char *released = WRAPPED ", readinessProbe: {httpGet: {path: /readyz, port: leasehold}}";
+    CHECK(.has = BY_WORKER);
+    CHECK(.has = "minReadySeconds: 10");
+    CHECK(.spec = "replicas: 3", .has = BY_WORKER);
+    CHECK(.container = released, .spec = "strategy: {type: Recreate}", .has = BY_WORKER);
+    CHECK(.top = "metadata: {name: app, labels: {app.kubernetes.io/managed-by: kustomize}}", .has = BY_WORKER);
+    CHECK(.top = chart, .spec = "replicas: 2", .has = BY_WORKER);
+    CHECK(.top = chart, .request.replicas = 2, .has = BY_WORKER);
+
+    CHECK(.top = chart, .has = BY_PROOF, .lacks = "minReadySeconds");
+    CHECK(.top = chart, .spec = "replicas: 1", .has = BY_PROOF);
+    CHECK(.top = "kind: StatefulSet", .has = BY_PROOF, .lacks = "minReadySeconds");
+    CHECK(.container = "env: [{name: LEASEHOLD_HEALTHY_AFTER, value: 1m}]", .has = BY_PROOF);
 }
 
 static void stateful_sets(void **state)
@@ -413,6 +429,7 @@ int main(void)
         cmocka_unit_test(rollout_begins_with_recreate),
         cmocka_unit_test(rollout_gets_standbys_later),
         cmocka_unit_test(rollout_serves_in_the_trial_only_if_old_pods_stay),
+        cmocka_unit_test(rollout_by_recreate_serves_in_the_trial_unless_helm_would_miss_a_failure),
         cmocka_unit_test(stateful_sets),
         cmocka_unit_test(volumes),
         cmocka_unit_test(services),
