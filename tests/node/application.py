@@ -19,6 +19,13 @@ def inject_arguments(*options: str, program: str = "web-app") -> list[str]:
     return [f"--image={STATIC}", *options, "--", program]
 
 
+def injected(place: Place, text: str, *options: str, program: str = "web-app") -> str:
+    done = subprocess.run([place.node.leasehold, "inject", "-", *inject_arguments(*options, program=program)], input=text, capture_output=True, text=True,
+                          check=False)
+    ensure(done.returncode == 0, done.stderr)
+    return done.stdout
+
+
 def is_ready(pod: Object) -> bool:
     return any(one["type"] == "Ready" and one["status"] == "True" for one in pod["status"].get("conditions", ()))
 
@@ -107,6 +114,9 @@ class Release(Application):
         if done.returncode:
             raise RuntimeError(f"helm {' '.join(words)}: {done.stderr.strip()}")
         return done.stdout
+
+    def template(self, version: str) -> str:
+        return self.helm("template", NAME, f"./{NAME}", "--skip-tests", "--values=-", f"--set-string=image.tag={version}", stdin=json.dumps(self.values))
 
     def post_renderer(self, *options: str) -> list[str]:
         """The flags of Helm that run `leasehold inject` with these options."""

@@ -5,11 +5,11 @@ The namespace enforces the Pod Security level `restricted`. Only the application
 from __future__ import annotations
 
 import json
-import subprocess
 
-from application import NAME, Application, inject_arguments
-from place import Object, Place, ensure
+from application import NAME, Application, injected
+from place import Object, Place, ensure, now
 
+GIVE_UP_S = 15  # longer than minReadySeconds
 LABELS = {"app": NAME}
 SERVICE = {"apiVersion": "v1", "kind": "Service", "metadata": {"name": NAME}, "spec": {"selector": LABELS, "ports": [{"port": 8080}]}}
 POD = {
@@ -38,9 +38,41 @@ def manifest(place: Place, kind: str, version: str) -> str:
 
 
 def inject_and_apply(place: Place, text: str, *options: str) -> None:
-    done = subprocess.run([place.node.leasehold, "inject", "-", *inject_arguments(*options)], input=text, capture_output=True, text=True, check=False)
-    ensure(done.returncode == 0, done.stderr)
-    place.kubectl("apply", "-f", "-", stdin=done.stdout)
+    place.kubectl("apply", "-f", "-", stdin=injected(place, text, *options))
+
+
+def roll_out(app: Application, kind: str, version: str, replicas: int) -> str:
+    """Returns the Pod that works afterwards."""
+    place = app.place
+    inject_and_apply(place, manifest(place, kind, version), *([f"--replicas={replicas}"] if replicas > 1 else []))
+    place.kubectl("rollout", "status", f"{kind}/{NAME}", "--timeout=180s")
+    leader = app.settled(replicas)
+    ensure(leader == place.holder(NAME), "the worker's Pod does not hold the lock")
+    return leader
+
+
+def broken_version(app: Application, *options: str) -> None:
+    """Its Pod is ready until the worker exits, but `kubectl rollout status` fails."""
+    place, since = app.place, now()
+    inject_and_apply(place, manifest(place, "Deployment", "broken").replace("web-app:non-root", "web-app:non-root-brief"), *options)
+    app.await_startup(since)
+    try:
+        place.rolled_out(NAME, GIVE_UP_S)
+        raise AssertionError("kubectl reports success")
+    except RuntimeError as error:
+        ensure("timed out" in str(error), error)
+
+
+def convert_deployment(app: Application) -> None:
+    """The worker of the first step goes on in the second."""
+    broken_version(app)
+    leader = roll_out(app, "Deployment", "1", 1)
+    since = now()
+    ensure(roll_out(app, "Deployment", "1", 2) == leader and not app.startups(since), f"the second step has restarted the worker: {app.workers()}")
+
+    good = app.place.names()
+    broken_version(app, "--replicas=2")
+    ensure(app.serving() in good and good <= app.place.names(), "the old Pods were replaced")
 
 
 def life(place: Place, kind: str) -> None:
@@ -50,10 +82,12 @@ def life(place: Place, kind: str) -> None:
     place.kubectl("apply", "-f", "-", stdin=manifest(place, kind, "1"))
     app.settled(1)
 
-    for version, replicas, options in ("1", 1, ()), ("1", 2, ("--replicas=2",)), ("2", 2, ("--replicas=2",)):
-        inject_and_apply(place, manifest(place, kind, version), *options)
-        place.kubectl("rollout", "status", f"{kind}/{NAME}", "--timeout=180s")
-        ensure(app.settled(replicas) == place.holder(NAME), "the worker's Pod does not hold the lock")
+    if kind == "Deployment":
+        convert_deployment(app)
+    else:
+        roll_out(app, kind, "1", 1)
+        roll_out(app, kind, "1", 2)
+    roll_out(app, kind, "2", 2)
     ensure(len(app.workers()) >= 4, app.workers())
 
     app.kill_leader()

@@ -47,10 +47,25 @@ def noted_stop_ms(release: Release) -> int:
 # ---- the events -----------------------------------------------------------------------------------------------------
 
 
+def first_step_flags(release: Release) -> list[str]:
+    return [*release.post_renderer(), *(["--server-side=false"] if release.helm_version == 4 else [])]
+
+
+def broken_first_step(release: Release, flag: str) -> None:
+    """Helm fails, although the worker passes its probes for 2 s. The policy rejects the rollback of --atomic, so the Pod stays."""
+    since = now()
+    try:
+        release.begin_upgrade("brief", flag, f"--timeout={GIVE_UP_S}s", f"--set=podAnnotations.attempt={flag}", *first_step_flags(release))
+        raise AssertionError(f"Helm reports success with {flag}")
+    except RuntimeError as error:
+        ensure(now() - since > GIVE_UP_S and (flag == "--wait" or "removes Leasehold" in str(error)), error)
+    release.await_startup(since)
+
+
 def convert(release: Release) -> None:
     """One command wraps the running application, with its own image and probes. A second one adds standbys, which is a rollout."""
     since = now()
-    release.upgrade("1", *release.post_renderer(), *(["--server-side=false"] if release.helm_version == 4 else []))
+    release.upgrade("1", *first_step_flags(release))
     release.await_startup(since)
     leader = release.settled(1)
     ensure(release.place.holder(NAME) == leader, f"{leader} does not hold the lock")
@@ -137,6 +152,8 @@ def life(release: Release) -> None:
     release.upgrade("1")
     release.settled(1)
     if release.wrapped:
+        broken_first_step(release, "--wait")
+        broken_first_step(release, "--atomic")
         convert(release)
         mistakes(release)
     broken_version(release, "crashing")

@@ -38,7 +38,8 @@ stamper /data/$(hostname) --number $(cut -d ' ' -f 1 /proc/uptime | tr -d .) $WO
 wait $!
 """
 WEB_APP_VERSIONS = {"1": [], "2": [], "3": [], "4": [], "slow": ["LISTEN_AFTER=5"], "deaf": ["LISTEN_AFTER=9999"],
-                    "crashing": ["LISTEN_AFTER=9999", "WORKER=--exit-after 1000 --exit-code 1"]}
+                    "crashing": ["LISTEN_AFTER=9999", "WORKER=--exit-after 1000 --exit-code 1"],
+                    "brief": ["WORKER=--exit-after 2000 --exit-code 1"]}  # it passes its probes until it exits
 # Debian's nginx with its default settings. Each version serves its own folder of /site, and lists its startups there (website.py).
 WEBSITE = """#!/bin/sh
 hostname >>/site/$VERSION/startups
@@ -63,6 +64,7 @@ IMAGES: dict[str, dict[str, object]] = {
     **{f"web-app:{version}": {"Entrypoint": ["web-app"], "Env": [f"PATH={PATH}", *more]} for version, more in WEB_APP_VERSIONS.items()},
     **{f"website:{version}": {"Entrypoint": ["website"], "Env": [f"PATH={PATH}", f"VERSION={version}", *more]} for version, more in WEBSITE_VERSIONS.items()},
     "web-app:non-root": {"Entrypoint": ["web-app"], "User": "1000:1000"},
+    "web-app:non-root-brief": {"Entrypoint": ["web-app"], "User": "1000:1000", "Env": [f"PATH={PATH}", *WEB_APP_VERSIONS["brief"]]},
 }
 
 

@@ -14,6 +14,7 @@ import statistics
 import subprocess
 import sys
 
+import conversion
 import loss
 from meter import SIDES, measure_of, parser_of, results
 
@@ -26,7 +27,10 @@ EVENTS = {
     "unready": "a new version never gets ready",
     "overload": "a good rollout on an overloaded node",
     "returns": "a node returns before its Pod is replaced",
+    conversion.FIRST: "the first step of a conversion, beside a plain rollout",
+    conversion.SECOND: "the second step",
 }
+CHOICES = (*(event for event in EVENTS if event not in conversion.EVENTS), "conversion")
 USUAL = "lost,cut,rollout,exits,unready,overload"
 
 
@@ -58,20 +62,22 @@ def print_table(folder: pathlib.Path) -> None:
             sides = [found.get(kind, []) for kind in SIDES]
             figures = [f"{cell(rounds, 'failed_s')} / {cell(rounds, 'two_copies_s')}" for rounds in sides]
             idle, load = ([one[name] for rounds in sides for one in rounds] for name in ("idle_percent", "load"))
-            print(f"| {title} | {' | '.join(figures)} | {min(map(len, sides))} | {min(idle)} to {max(idle)} | {min(load)} to {max(load)} |")
+            print(f"| {title} | {' | '.join(figures)} | {min(map(len, found.values()))} | {min(idle)} to {max(idle)} | {min(load)} to {max(load)} |")
 
 
 def main() -> int:
     parser = parser_of(__doc__)
-    parser.add_argument("--only", default=USUAL, metavar="EVENT,...", help=f"of {', '.join(EVENTS)} (%(default)s)")
+    parser.add_argument("--only", default=USUAL, metavar="EVENT,...", help=f"of {', '.join(CHOICES)} (%(default)s)")
     parser.add_argument("--rounds", type=int, default=5, help="of each upgrade (%(default)s), and at most 3 on the overloaded node")
     parser.add_argument("--toleration", type=int, metavar="SECONDS", help="how long Pods stay on an unreachable node, instead of 300 s: for a quick try")
     options = parser.parse_args()
     events = options.only.split(",")
-    if unknown := set(events) - set(EVENTS):
-        parser.error(f"--only knows {', '.join(EVENTS)}; found {', '.join(sorted(unknown))}")
+    if unknown := set(events) - set(CHOICES):
+        parser.error(f"--only knows {', '.join(CHOICES)}; found {', '.join(sorted(unknown))}")
     signal.signal(signal.SIGTERM, lambda *unused: sys.exit(1))
-    for event in events:
+    converts = "conversion" in events
+    events = [event for event in events if event in EVENTS]
+    for event in (*events, *(conversion.EVENTS if converts else ())):
         (options.json / f"{measure_of(event)}.json").unlink(missing_ok=True)
 
     common = [options.build, options.leasehold, f"--json={options.json}"]
@@ -79,8 +85,9 @@ def main() -> int:
     upgrades = [event for event in events if event not in loss.EVENTS]
     upgraded = not upgrades or run_together([[HERE / "upgrades.py", *common, *upgrades, f"--rounds={options.rounds}"]])
     survived = run_together([[HERE / "loss.py", *common, event, *toleration] for event in events if event in loss.EVENTS])
+    converted = not converts or run_together([[HERE / "conversion.py", *common, f"--rounds={options.rounds}"]])
     print_table(options.json)
-    return 0 if upgraded and survived else 1
+    return 0 if upgraded and survived and converted else 1
 
 
 if __name__ == "__main__":
