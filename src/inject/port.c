@@ -36,6 +36,8 @@ static bool choose_port(struct inject *j)
         if (may_be_used(j, j->port))
             continue;
         tree_set(j->options, "--http", json_sprintf(":%d", j->port));
+        if (tree_is_true(j->pod, "hostNetwork"))
+            inject_warn(j, "with hostNetwork, the Pods need port %d of their node: give each workload its own --http=:PORT", j->port);
         return true;
     }
     return inject_refuse(j, "%s uses all ports from %d to %d: give --http=:PORT with a free one", j->name, FIRST_PORT, j->port - 1);

@@ -50,12 +50,21 @@ static void keep_mountable_volumes(struct inject *j)
     tree_set(j->pod, "volumes", volumes);
 }
 
+/* No container creates this part of an emptyDir. So the kubelet would make it a folder, which cannot cover a file of the image. */
+static bool is_missing_part(json_t *mount, json_t *volume)
+{
+    bool is_whole = tree_is(mount, "subPath", "") && tree_is(mount, "subPathExpr", "");
+    return !is_whole && tree_get(volume, "emptyDir");
+}
+
 static void keep_mounts_of_volumes(const struct inject *j, json_t *container)
 {
     json_t *mounts = json_array();
-    TREE_EACH (mount, tree_get(container, "volumeMounts"))
-        if (tree_find(tree_get(j->pod, "volumes"), "name", tree_text(mount, "name")))
+    TREE_EACH (mount, tree_get(container, "volumeMounts")) {
+        json_t *volume = tree_find(tree_get(j->pod, "volumes"), "name", tree_text(mount, "name"));
+        if (volume && !is_missing_part(mount, volume))
             json_array_append(mounts, mount);
+    }
     tree_set(container, "volumeMounts", mounts);
 }
 
@@ -142,6 +151,12 @@ static const char *choose_account(struct inject *j, json_t *objects, json_t *nam
     const char *account = inject_account_of(j);
     if (strcmp(account, name_in_conversion) != 0)
         return account[0] ? account : "default";
+
+    if (!j->was_wrapped)
+        inject_warn(j,
+                    "the Pods get the new service account %s: if they log in as default, for example at Vault or a cloud, give the new "
+                    "account that login first. Or set serviceAccountName: default, but then all Pods of that account get Leasehold's Role",
+                    account);
 
     json_t *secrets = tree_get(inject_find_nearby(j, "ServiceAccount", account), "imagePullSecrets");
     json_object_set(add_object(j, objects, "v1", "ServiceAccount", name), "imagePullSecrets", secrets);

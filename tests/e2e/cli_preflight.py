@@ -3,7 +3,11 @@ import json
 import os
 import pathlib
 import re
+import shutil
+import socket
+import struct
 import subprocess
+import tempfile
 
 import pytest
 from support import LEASEHOLD
@@ -95,6 +99,32 @@ def test_it_names_only_the_steps_that_the_check_needs() -> None:
     assert said.count("next step") == 1 and "kubectl create secret generic web-outlive" in said
 
 
+@pytest.mark.parametrize("field", ["subPath", "subPathExpr"])
+def test_no_part_of_an_emptydir_is_mounted(field: str) -> None:
+    mounts = [{"name": "scratch", "mountPath": "/etc/copy", field: "copy"}, {"name": "scratch", "mountPath": "/whole", field: ""},
+              {"name": "settings", "mountPath": "/etc/settings", field: "settings"}]
+    pod = printed("preflight", manifests(containers=[CONTAINER | {"volumeMounts": mounts}]))["Pod"]
+    assert re.findall(r"mountPath: (/\w.*)", pod) == ["/whole", "/etc/settings"]
+    assert "value: /etc/copy:/whole\n" in pod
+
+
+def test_only_preflight_names_a_new_account() -> None:
+    done, converted = call("preflight", manifests()), call("inject", manifests())
+    assert done.returncode == 0
+    assert re.search(r"warning: .* new service account web-leasehold: .* login first.* all Pods of that account get Leasehold's Role\n", done.stderr)
+    assert "account" not in converted.stderr
+    for text in converted.stdout, manifests(serviceAccountName="shop"), manifests(serviceAccountName="default"):
+        assert "new service account" not in call("preflight", text).stderr
+
+
+@pytest.mark.parametrize("command", ["preflight", "inject"])
+def test_a_port_of_the_node_is_named_unless_the_user_has_chosen_it(command: str) -> None:
+    done = call(command, manifests(hostNetwork=True))
+    assert done.returncode == 0 and "warning: with hostNetwork, the Pods need port 14040" in done.stderr
+    assert "hostNetwork" not in call(command, manifests(hostNetwork=True), "--http=:14041").stderr
+    assert "hostNetwork" not in call(command, manifests(hostNetwork=False)).stderr
+
+
 # ---- in the Pod ----
 
 
@@ -133,8 +163,8 @@ def test_what_run_would_refuse_fails_the_preflight_and_makes_doctor_warn(server:
     ("/usr/libexec/web", "/", "/bin", False), ("./web", "/usr", "/bin", False), ("web", "/usr/lib", "/bin", False),
     ("../sbin/web", "/usr/bin", "/bin", False), ("/../usr/.//lib/web", "/", "/bin", True), ("web", "/usr/lib", "/bin:", True)])
 def test_cmd_on_a_volume_is_no_fault(cmd: str, folder: str, path: str, may_be_there: bool) -> None:
-    code, said = check(f"http://127.0.0.1:{free_port()}", "--", cmd, folder=folder, PATH=path, _LEASEHOLD_MISSING_FOLDERS="/data/:/usr/lib:/.venv")
-    assert (code, f"warn  command: {cmd} is not checked" in said) == ((0, True) if may_be_there else (1, False)), said
+    _, said = check(f"http://127.0.0.1:{free_port()}", "--", cmd, folder=folder, PATH=path, _LEASEHOLD_MISSING_FOLDERS="/data/:/usr/lib:/.venv")
+    assert (f"warn  command: {cmd} is not checked" in said, "fail  command" in said) == (may_be_there, not may_be_there), said
 
 
 @pytest.mark.parametrize(("cmd", "mount", "may_be_there"), [
@@ -146,13 +176,44 @@ def test_links_are_followed_to_a_volume(tmp_path: pathlib.Path, cmd: str, mount:
     links = {"bin/absolute": tmp_path / "data/web", "bin/relative": "../current/web", "current": "data", "bin/broken": "/missing", "bin/loop": "loop"}
     for link, target in links.items():
         (tmp_path / link).symlink_to(target)
-    code, said = check(f"http://127.0.0.1:{free_port()}", "--", cmd, folder=tmp_path, PATH=str(tmp_path / "bin"),
-                       _LEASEHOLD_MISSING_FOLDERS=str(tmp_path / mount))
-    assert (code, f"warn  command: {cmd} is not checked" in said) == ((0, True) if may_be_there else (1, False)), said
+    _, said = check(f"http://127.0.0.1:{free_port()}", "--", cmd, folder=tmp_path, PATH=str(tmp_path / "bin"),
+                    _LEASEHOLD_MISSING_FOLDERS=str(tmp_path / mount))
+    assert (f"warn  command: {cmd} is not checked" in said, "fail  command" in said) == (may_be_there, not may_be_there), said
 
 
-def test_a_server_out_of_reach_is_no_fault_and_no_success() -> None:
-    url = f"http://127.0.0.1:{free_port()}"
-    code, said = check(url, "--", "true")
-    assert code == 0 and "NetworkPolicy" in said and "warn  preflight: the permissions and the lock are not checked" in said, said
-    assert check(url, "--", "true", command="doctor")[0] == 1
+def test_a_server_out_of_reach_fails_the_check() -> None:
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        for port in free_port(), silent.getsockname()[1]:
+            code, said = check(f"http://127.0.0.1:{port}", "--timeout=200ms", "--", "true")
+            assert code == 1 and "fail  preflight: " in said, said
+            assert re.search(r"fail .* allow egress .* the application's Pods, and also .* label leasehold.dev/preflight\n", said), said
+    code, said = check(f"http://127.0.0.1:{free_port()}", "--", "true", command="doctor")
+    assert code == 1 and "preflight" not in said, said
+
+
+def test_a_healthy_check_warns_only_of_the_node_even_with_an_old_server() -> None:
+    with DevServer(LEASEHOLD, "--enable-faults") as dev:
+        dev.fault(action="refuse", code=404, skip=1, count=1)  # the SelfSubjectReview, which follows /version
+        code, said = check(dev.url, "--lease-duration=10m", "--", "true")
+    assert "  identity: " not in said, said
+    assert code == 0 and set(re.findall(r"(?m)^warn  (\w+)", said)) <= {"memory", "priority", "freezer"}, said
+
+
+NOBODY = ("--reuid=65534", "--regid=65534", "--clear-groups")
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+@pytest.mark.parametrize(("container", "options", "advice"), [
+    (NOBODY, (), "--allow-new-privs"), (NOBODY, ("--allow-new-privs",), None), ((), ("--run-as=65534:65534",), "--allow-new-privs"),
+    (("--no-new-privs",), (), None),
+    ((*NOBODY, "--no-new-privs"), ("--allow-new-privs",), "--allow-new-privs, and also set allowPrivilegeEscalation: true")])
+def test_file_capabilities_are_named_if_run_loses_them(container: tuple[str, ...], options: tuple[str, ...], advice: str | None) -> None:
+    with DevServer(LEASEHOLD) as dev, tempfile.TemporaryDirectory() as folder:  # other users cannot reach tmp_path
+        os.chmod(folder, 0o755)
+        leasehold, grep = shutil.copy(LEASEHOLD, folder), shutil.copy(shutil.which("grep"), folder)
+        os.setxattr(grep, "security.capability", struct.pack("<5I", 0x2000001, 1 << 10, 0, 0, 0))  # cap_net_bind_service=ep
+        checked, worked = (subprocess.run(["setpriv", *container, leasehold, command, "web", f"--server={dev.url}", "--lease-duration=10m", *options,
+                                           "--", grep, "CapEff", "/proc/self/status"], cwd="/", env={"PATH": os.environ["PATH"]},
+                                          capture_output=True, text=True, check=True).stdout for command in ("__preflight", "run"))
+    assert re.findall(r"warn  command: .* file capabilities; .* give (.*)", checked) == ([advice] if advice else []), checked
+    assert (int(worked.split()[1], 16) == 0) == bool(advice), worked

@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "base/program.h"
@@ -99,6 +101,29 @@ static void examine_user(const struct doctor_run *run, const char *option, const
         doctor_find(r, grade_of_fault(run), "command", "%s: %s", option, message);
 }
 
+static bool worker_is_root(const struct doctor_run *run)
+{
+    char message[MESSAGE_MAX];
+    struct user user;
+    if (!run->config.run_as)
+        return geteuid() == 0;
+    return user_find(run->config.run_as, &user, message) == 0 && user.uid == 0;
+}
+
+/* With no_new_privs, a file gives a process only capabilities that it has already. The container runtime has them when it starts CMD, but
+ * `run` has them only as root. */
+static void examine_capabilities(const struct doctor_run *run, const char *path, struct doctor_report *r)
+{
+    bool container_forbids = prctl(PR_GET_NO_NEW_PRIVS, 0, 0, 0, 0) == 1;
+    bool can_gain = run->arguments.values[FLAG_ALLOW_NEW_PRIVS] && !container_forbids;
+    if (can_gain || worker_is_root(run) || getxattr(path, "security.capability", NULL, 0) <= 0)
+        return;
+
+    doctor_find(r, DOCTOR_WARN, "command", "%s would lose its file capabilities", path);
+    doctor_advise(r, "if it needs them, give --allow-new-privs%s",
+                  container_forbids ? ", and also set allowPrivilegeEscalation: true" : "");
+}
+
 void doctor_examine_command(const struct doctor_run *run, const char *command, struct doctor_report *r)
 {
     char path[PATH_MAX], message[MESSAGE_MAX];
@@ -112,19 +137,18 @@ void doctor_examine_command(const struct doctor_run *run, const char *command, s
     else
         doctor_find(r, DOCTOR_OK, "command", "%s can be executed", path);
 
+    if (is_found && run->is_preflight)
+        examine_capabilities(run, path, r);
     examine_user(run, "--run-as", run->config.run_as, is_found ? path : "/", r);
     examine_user(run, "--check-as", run->config.check_as, "/", r);
 }
 
-void doctor_judge_preflight(bool has_reached_server, struct doctor_report *r)
+void doctor_judge_preflight(struct doctor_report *r)
 {
     if (doctor_failed(r)) {
-        doctor_find(r, DOCTOR_FAIL, "preflight", "the converted workload would not work");
+        doctor_find(r, DOCTOR_FAIL, "preflight", "the converted workload may not work");
         doctor_advise(r, "correct what has failed, and check again before you apply it");
-    } else if (has_reached_server) {
-        doctor_find(r, DOCTOR_OK, "preflight", "no check has failed");
     } else {
-        doctor_find(r, DOCTOR_WARN, "preflight", "the permissions and the lock are not checked");
-        doctor_advise(r, "before you convert the workload, make sure that its Pods can reach the API server");
+        doctor_find(r, DOCTOR_OK, "preflight", "no check has failed");
     }
 }

@@ -24,7 +24,7 @@ enum { REPLICAS_MAX = 10000 };
 #define NEEDS_IMAGE "needs --image with the name of Leasehold's image in your registry"
 #define PREFLIGHT_HEAD                                                                                                                     \
     "# Only for `kubectl create`: as a post-renderer or in Git, this would replace your application.\n"                                    \
-    "# To remove it: kubectl delete pod,role,rolebinding,serviceaccount -l " PREFLIGHT_LABEL "\n"
+    "# To remove it, in its namespace: kubectl delete pod,role,rolebinding,serviceaccount -l " PREFLIGHT_LABEL "\n"
 
 struct setting inject_flags[INJECT_FLAGS + 1] = {
     [FLAG_IMAGE] = { "image", 0, "IMAGE",
