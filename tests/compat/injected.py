@@ -35,9 +35,9 @@ def parse(w: World, document: str) -> Any:
         return json.load(answer)["spec"]["document"]
 
 
-def inject(w: World, binary: pathlib.Path, text: str, *options: str) -> tuple[str, dict[str, Any]]:
+def inject(w: World, binary: pathlib.Path, text: str, *options: str, command: str = "inject") -> tuple[str, dict[str, Any]]:
     """Returns the output, and its objects by KIND/NAME."""
-    done = subprocess.run([binary, "inject", "--image=leasehold", *options], input=text, env=w.environment, capture_output=True, text=True,
+    done = subprocess.run([binary, command, "--image=leasehold", *options], input=text, env=w.environment, capture_output=True, text=True,
                           timeout=PATIENCE_S, check=False)
     assert done.returncode == 0, done.stderr
     objects = [parse(w, document) for document in done.stdout.split("\n---\n")]

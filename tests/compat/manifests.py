@@ -24,6 +24,7 @@ from world import Version, World, versions, world
 ALWAYS = ("--replicas=3", "--lease-duration=10m", "--renew-interval=1s", "--healthy-after=200ms")
 CASES = (("Deployment",), ("Deployment", "--outlive=1h"), ("Deployment", "--lock=configmap", "--kubernetes-events"), ("StatefulSet", "--slots=1"))
 NEWER_CASES = (("Deployment", "--label-pod="),)  # older versions of `inject` refuse these, but their images must run them
+FIRST_WITH_PREFLIGHT = "d1e5e548"
 RESOURCES = ("leases", "configmaps", "pods", "events")
 VERBS = ("get", "list", "watch", "create", "update", "patch")
 
@@ -116,13 +117,21 @@ def play(new: Version, tool: Version, image: Version, kind: str, *options: str) 
         assert not complaints, complaints
 
 
+def play_check(new: Version, tool: Version, image: Version) -> None:
+    """The Pod of `preflight` passes, unless CMD is missing. An image that cannot check that must refuse the Pod's command."""
+    for program, status in (("true", 0), ("no-such-program", 1)):
+        with world(new) as w:
+            objects = inject(w, tool.leasehold, application(w, "Deployment", program), *ALWAYS, command="preflight")[1]
+            enforce(w, objects["Role/app-leasehold-preflight"])
+            found = Pod(w, objects["Pod/app-leasehold-preflight"]["spec"], "check", image).run.wait(60)
+            assert found == (status if image.is_at_least(FIRST_WITH_PREFLIGHT) else 2), f"the check of {program} ends with status {found}"
+
+
 def main() -> int:
     old, new = versions(*sys.argv[1:3])
     if not old.is_at_least("fc2f3411"):
         print("manifests: this version has no inject")
         return 0
-    if subprocess.run([old.leasehold, "__preflight"], capture_output=True, check=False).returncode != 2:
-        sys.exit("manifests: the image of this version cannot check all that `preflight` promises, and must refuse its Pod's command")
     if not alone():
         sys.exit("manifests: a PID namespace is needed and cannot be made here; run as root")
 
@@ -130,6 +139,8 @@ def main() -> int:
     with concurrent.futures.ThreadPoolExecutor(len(CASES)) as pool:
         plays = {f"{' '.join(case)}, written by {tool.name}, with the image of {image.name}": pool.submit(play, new, tool, image, *case)
                  for tool, image, cases in ((old, new, CASES), (new, old, CASES + NEWER_CASES)) for case in cases}
+        plays |= {f"the check, written by {tool.name}, with the image of {image.name}": pool.submit(play_check, new, tool, image)
+                  for tool, image in ((old, new), (new, old)) if tool.is_at_least(FIRST_WITH_PREFLIGHT)}
     failures = [f"{name}: {future.exception()}" for name, future in plays.items() if future.exception()]
     for failure in failures:
         print(f"manifests: {failure}")
