@@ -220,7 +220,8 @@ static bool read_revision(struct run_config *c, const struct arguments *a, char 
     *s = (struct rollout_settings){ .startup_ns = startup_ns(c, false),
                                     .after_startup_ns = startup_ns(c, true),
                                     .healthy_after_ns = HEALTHY_AFTER_NS,
-                                    .lease_ns = c->election.lease_duration_ns };
+                                    .lease_ns = c->election.lease_duration_ns,
+                                    .renew_interval_ns = c->election.renew_interval_ns };
     if (revision && !revisions_name_is_good(revision))
         return flags_error(message,
                            "--revision '%.80s' must be 1 to %d ASCII characters without spaces, such as the Pod's label pod-template-hash",

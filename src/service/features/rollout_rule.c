@@ -271,6 +271,15 @@ static bool is_healthy(const struct rollout *r, int64_t now_ns)
     return has_passed && (r->is_proven || now_ns >= r->others_fit_at_ns);
 }
 
+/* The first renewal after the deadline can still bring the proof, so the worker has up to one renew interval more. */
+static bool is_hopeless(const struct rollout *r, int64_t now_ns)
+{
+    int64_t from_now_ns = time_sum(now_ns, r->settings.healthy_after_ns);
+    int64_t worker_ns = r->passes_since_ns ? time_sum(r->passes_since_ns, r->settings.healthy_after_ns) : from_now_ns;
+    int64_t soonest_ns = time_max(worker_ns, time_min(r->others_fit_at_ns, from_now_ns));
+    return is_late(r, soonest_ns - r->settings.renew_interval_ns);
+}
+
 static void write_proof(const struct rollout *r, struct revision own, int64_t now_ns, struct revisions *note)
 {
     int64_t start_ms = time_max(r->passes_since_ns - r->term_began_ns, 0) / NS_PER_MS;
@@ -307,7 +316,9 @@ void rollout_write(const struct rollout *r, const struct rollout_lock *lock, uin
     }
     put_first(&note->tried, &own);
     drop(&note->proven, own.name); /* after a rollback, the other candidates must see a trial, too */
-    note->is_overdue = write->purpose == ELECTION_RENEW && (r->have_others_failed || is_late(r, now_ns));
+
+    bool has_failed = r->have_others_failed || is_late(r, now_ns) || is_hopeless(r, now_ns);
+    note->is_overdue = write->purpose == ELECTION_RENEW && has_failed;
 }
 
 /* ---- the time to stop ---- */

@@ -5,6 +5,8 @@
  *      +------- the term ends ---------+     +-- the deadline --> overdue ------+
  *      +------- the term ends, as a proven standby requests ---------+
  *
+ * A trial is overdue before its deadline if too little time is left for the worker to become healthy.
+ *
  * For a Pod, only what has happened since its creation counts. A healthy worker of its revision makes it proven, for good. A trial of its
  * revision keeps it from requesting one. Only the holder writes the note (wire/revisions.h), together with its record. A candidate compares
  * the times in it with its Pod's, so a container that restarts needs no memory. What a candidate sees happen counts without any clock.
@@ -25,6 +27,7 @@ struct rollout_settings {
     int64_t after_startup_ns; /* how long at most once it has passed its startup probe */
     int64_t healthy_after_ns; /* how long it must pass them */
     int64_t lease_ns;
+    int64_t renew_interval_ns;
 };
 
 /* Each of the first four implies those before it. */

@@ -20,6 +20,10 @@ endforeach()
 trace_mutation(rollout_others_fit_at_once service rollout_rule)
 trace_mutation(rollout_outlasts_failed_container service rollout_rule)
 
+# The end of a trial that cannot succeed.
+trace_mutation(rollout_continues_without_hope service rollout_rule)
+trace_mutation(rollout_gives_up_early service rollout_rule)
+
 # What `status` says about a trial.
 trace_mutation(hint_names_terminating_pod cli status_hints)
 target_link_options(mutant_hint_names_terminating_pod PRIVATE $<TARGET_PROPERTY:test_cli_status_hints,LINK_OPTIONS>)
