@@ -205,9 +205,9 @@ static int64_t startup_ns(const struct run_config *c, bool has_started)
 {
     int64_t ns = vitals_start_limit_ns(c->vitals, has_started);
     bool awaits_startup_probe = !has_started && c->vitals[VITAL_STARTUP].action != VITAL_NONE;
-    /* The numbers of a readiness probe are not meant as a limit for the start. */
+    /* The numbers of a readiness probe are not meant as a limit for the start, nor is the short lease of fast failover. */
     if (c->vitals[VITAL_READINESS].action != VITAL_NONE && !awaits_startup_probe)
-        ns = time_max(ns, 2 * c->election.lease_duration_ns);
+        ns = time_max(ns, 2 * election_settings_slow_lease_ns(&c->election));
     if (c->check)
         ns = time_max(ns, time_min(c->health.interval_ns, VITALS_START_MAX_NS / CHECK_FAILURES_MAX) * (c->health.failures_max + 1));
     return ns + c->half_deadline_ns + c->supervisor.cleanup_timeout_ns;
