@@ -16,11 +16,28 @@ allow_only() { # REGEX HINT
     done
 }
 
-read_array() { # PARAMETER    into $items
-    local name
+# ARGOCD_APP_PARAMETERS has all parameters as compact JSON.
+count_items() { # PARAMETER
+    local json=${ARGOCD_APP_PARAMETERS:-} name="\"name\":\"$1\"" string='"([^"\\]|\\.)*"'
+    local array="\"array\":\[(($string,?)+)]"
+    if [[ $json =~ $array,$name || $json =~ $name,$array ]]; then
+        grep -aoE "$string" <<<"${BASH_REMATCH[1]}" | wc -l
+    else
+        echo 0
+    fi
+}
+
+# Argo CD 2 sets no variable for an empty item.
+read_array() { # PARAMETER PREFIX    into $items
+    local name count
+    count=$(count_items "$1")
     items=()
-    while name=PARAM_$1_${#items[@]} && [[ -v $name ]]; do
-        items+=("${!name}")
+    while name=$2${#items[@]} && [[ -v $name || ${#items[@]} -lt $count ]]; do
+        items+=("${!name:-}")
+    done
+
+    for name in "${!PARAM_@}"; do
+        [[ $name != "$2"* || ${name#"$2"} -lt ${#items[@]} ]] || fail "cannot read item ${#items[@]} of $1: if it is empty, use Argo CD 3"
     done
 }
 
@@ -53,7 +70,7 @@ render_chart() {
     [[ -z ${ARGOCD_APP_NAMESPACE:-} ]] || options+=("--namespace=$ARGOCD_APP_NAMESPACE")
     [[ -z ${KUBE_VERSION:-} ]] || options+=("--kube-version=$KUBE_VERSION")
     [[ -z ${KUBE_API_VERSIONS:-} ]] || options+=("--api-versions=$KUBE_API_VERSIONS")
-    read_array VALUES_FILES
+    read_array values-files PARAM_VALUES_FILES_
     for item in "${items[@]}"; do
         options+=("--values=$(file_in_repository "$item")")
     done
@@ -76,5 +93,5 @@ else
 fi
 
 # After `-`, inject rejects an argument that names another input.
-read_array INJECT
+read_array inject PARAM_INJECT_
 leasehold inject - "${items[@]}" <"$work/original.yaml"

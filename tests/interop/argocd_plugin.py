@@ -46,6 +46,8 @@ class Source:
     def __init__(self, server, tools, home, helm):
         self.server, self.home, self.folder = server, home, home / "repository/apps/reports"
         self.plugin = PLUGIN
+        self.drops_empty_variables = False  # Argo CD 2 does
+        self.sorts_keys = True
         self.folder.mkdir(parents=True)
         (home / "bin").mkdir()
         for name, target in {"helm": f"{tools}/bin/{helm}", "kustomize": f"{tools}/bin/kustomize", "leasehold": LEASEHOLD}.items():
@@ -61,6 +63,9 @@ class Source:
         for name, value in parameters.items():
             variable = "PARAM_" + re.sub(r"\W", "_", name.upper())
             variables |= {variable: value} if isinstance(value, str) else {f"{variable}_{i}": item for i, item in enumerate(value)}
+        listed = [{"name": name, "string" if isinstance(value, str) else "array": value} for name, value in parameters.items()]
+        variables["ARGOCD_APP_PARAMETERS"] = json.dumps(listed, separators=(",", ":"), sort_keys=self.sorts_keys, ensure_ascii=False)
+        variables = {name: value for name, value in variables.items() if value or not self.drops_empty_variables}
         return subprocess.run(plugin_command(self.server, self.plugin), cwd=self.folder, env=self.environment | variables | more, capture_output=True,
                               text=True, check=False)
 
@@ -162,6 +167,20 @@ def test_arguments_are_text(kustomization):
     assert command[-len(words):] == words
 
 
+@pytest.mark.parametrize("sorts_keys", [True, False])
+def test_argo_cd_2_keeps_empty_arguments(kustomization, sorts_keys):
+    kustomization.drops_empty_variables, kustomization.sorts_keys = True, sorts_keys
+    for words in (["--save", "", "--appendonly", "yes"], ["--save", ""], ["", '["a",""]', "b\\", ",", "ü\n", *"0123456789", "", ""]):
+        command = first_container(kustomization.objects({"inject": INJECT["inject"] + words})["Deployment/eu-reports"])["command"]
+        assert command[command.index("work") + 1:] == words
+
+
+def test_argo_cd_2_loses_no_item_in_silence(chart):
+    chart.drops_empty_variables = True
+    assert "values-files has ''" in chart.refusal(INJECT | {"values-files": ["", "values.yaml"]})
+    assert "cannot read item 3 of inject" in chart.refusal({"inject": INJECT["inject"] + ["", "last"]}, ARGOCD_APP_PARAMETERS="")
+
+
 def test_mistakes_in_a_chart_stop_the_sync(chart):
     (chart.home / "outside.yaml").write_text("{}")
     (chart.folder / "link.yaml").symlink_to(chart.home / "outside.yaml")
@@ -195,6 +214,12 @@ def test_a_broken_guard_is_noticed(chart, name):
     mutate(chart, name)
     with pytest.raises(AssertionError):
         test_mistakes_in_a_chart_stop_the_sync(chart)
+
+
+def test_lost_items_are_noticed(chart):
+    mutate(chart, "plugin_drops_later_items")
+    with pytest.raises(AssertionError):
+        test_argo_cd_2_loses_no_item_in_silence(chart)
 
 
 def test_split_arguments_are_noticed(kustomization):
