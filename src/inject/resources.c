@@ -63,6 +63,18 @@ static json_t *effective(const struct inject *j, const struct kind *k, json_t *c
     return value;
 }
 
+/* An upgrade adds this request to Pods that the server has admitted without it. */
+static void warn_of_unknown_minimum(struct inject *j)
+{
+    TREE_EACH (range, j->objects)
+        if (inject_is_nearby(j, range, "LimitRange"))
+            return;
+    inject_warn(j,
+                "the added containers now request %s of " STORAGE ": if a LimitRange demands more, add it to the input or give "
+                "--helper-resources",
+                storage->usual);
+}
+
 /* Each ratio admits a limit that equals the request. A smaller request of the application has passed even a LimitRange that we lack. */
 static void choose(struct inject *j, const struct kind *k, json_t *helper, json_t *given)
 {
@@ -79,6 +91,8 @@ static void choose(struct inject *j, const struct kind *k, json_t *helper, json_
         json_object_del(tree_get(helper, "resources.limits"), STORAGE); /* the server can read a null as 0 */
     if (stays && !given)
         return;
+    if (k == storage && j->was_wrapped && !given)
+        warn_of_unknown_minimum(j);
 
     json_t *usual = json_string(k->usual), *value = given ? given : usual, *own = effective(j, k, j->container, REQUEST);
     value = exceeds(amount(value, 0), max) ? max : value;
