@@ -40,7 +40,7 @@ struct revisions {
     /* The holder that wrote the note. A holder without a revision keeps the note, but has another nonce in its term mark. */
     char revision[REVISIONS_NAME_MAX + 1];
     uint64_t nonce;
-    bool is_overdue; /* the deadline of its trial has passed */
+    bool is_overdue; /* its trial has missed the deadline, or can no longer meet it */
     struct revision_list proven, tried;
 };
 
