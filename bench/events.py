@@ -80,8 +80,8 @@ class Outages:
         kept.close()
         for fleet in self.fleets:
             # All work has stopped by now, although client-go's can go on for 21 s if the server hangs.
-            first, _ = wait_for(lambda: fleet.stamp_after(returns), lambda: fleet.tell("work after the outage"), PATIENCE_S)
-            self.took.append((fleet.kind, max(0, first - back)))
+            stamp: tuple[int, object] = wait_for(lambda: fleet.stamp_after(returns), lambda: fleet.tell("work after the outage"), PATIENCE_S)
+            self.took.append((fleet.kind, max(0, stamp[0] - back)))
             self.same.append((fleet.kind, before[fleet] == self.work_of(fleet)))
 
     @staticmethod

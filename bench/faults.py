@@ -62,7 +62,7 @@ class RestartingClientGo(ClientGo):
 
 
 COLUMNS = {kind.kind: kind for kind in (Ours, OursInjected, OursPausing, OursOutliving, OursFast, LimitedClientGo, UnreleasingClientGo)}
-KINDS = {**COLUMNS, RestartingClientGo.kind: RestartingClientGo}
+KINDS = COLUMNS | {RestartingClientGo.kind: RestartingClientGo}
 STEADY_S = 4  # so long each group has had one worker when a fault begins
 PAUSE_S = 0.3  # a worker without a stamp for longer does not work
 Found = dict[str, list[tuple[float, float]]]  # by kind: what judge() returns, for each group and round

@@ -26,7 +26,8 @@ WORKS_NS = SECOND // 5  # a worker that stamped within this time works
 class Candidate(stages_world.Program):
     """One program that stands for a lock, with all that it has started."""
 
-    kind = command = None  # its name in tables, and a function of electors
+    kind: str = ""  # its name in tables
+    command: object = None  # a function of electors
     by_time = True  # a lease that is not renewed passes on, whatever became of the holder
 
     def __init__(self, fleet, name):

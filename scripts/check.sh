@@ -28,17 +28,8 @@ if [ -n "$unformatted" ]; then
     failed=1
 fi
 
-# Sources and tests/support are typed, but for the files that untyped.txt lists: take a file out of it once it has types, and put none in.
-# Each folder is a run of its own, as its files import each other by their bare names; what they import from elsewhere is not looked at.
 mkdir -p build
-typed=$({ git ls-files '*.py' ':!tests'; git ls-files 'tests/support/*.py'; } | grep -vxFf scripts/untyped.txt || true)
-for folder in $(echo "$typed" | xargs -r dirname | sort -u); do
-    # shellcheck disable=SC2046
-    (cd "$folder" && mypy --strict --follow-imports=skip --ignore-missing-imports --allow-subclassing-any --no-warn-return-any --no-error-summary --enable-incomplete-feature=Unpack \
-        --cache-dir="$OLDPWD/build/mypy" $(echo "$typed" | sed -n "s,^$folder/\([^/]*\)\$,\1,p")) >build/mypy.log 2>&1 ||
-        { sed "s,^,$folder/," build/mypy.log; failed=1; }
-done
-
+scripts/types.sh || failed=1
 scripts/lint.sh || failed=1
 
 # The declarations of leasehold-sys are those of the headers. Clippy sees the crate with and without its features. Without cargo this part is

@@ -19,7 +19,7 @@ def shell(tmp_path: pathlib.Path) -> Iterator[Candidate]:
         started.close()
 
 
-SHELL = pytest.fixture(shell, name="candidate")  # as a decorator it would lack types in scripts/check.sh
+SHELL = pytest.fixture(shell, name="candidate")  # as a decorator it would lack types in scripts/types.sh
 
 
 def stopped(candidate: Candidate) -> list[bool]:

@@ -45,4 +45,4 @@ def late_answers(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(DevServer, "request", request_beside)
 
 
-LATE_ANSWERS = pytest.fixture(late_answers, autouse=True)  # as a decorator it would lack types in scripts/check.sh
+LATE_ANSWERS = pytest.fixture(late_answers, autouse=True)  # as a decorator it would lack types in scripts/types.sh
