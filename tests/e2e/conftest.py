@@ -1,7 +1,16 @@
 """Options of pytest for the end-to-end tests, and the effect of the marker `timed`."""
 from __future__ import annotations
 
+import re
+
 import pytest
+from support import BUILD
+
+collect_ignore = ["conftest.py", "packages"]  # no tests
+# Python cannot load a library that was built with a sanitizer.
+CACHE = BUILD / "CMakeCache.txt"
+if CACHE.exists() and re.search(r"^LEASEHOLD_SANITIZE:\w+=[a-z]", CACHE.read_text(), re.MULTILINE):
+    collect_ignore_glob = ["python_*.py", "bindings.py"]
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:

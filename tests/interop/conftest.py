@@ -12,6 +12,8 @@ import pytest
 from interop import stages_world
 from interop.realserver import RealServer, programs
 
+collect_ignore = ["conftest.py", "fencing", "python-client"]  # no tests
+
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--no-peers", action="store_true", help="use `leasehold dev` and recorded answers in place of kube-apiserver and kubectl")
