@@ -191,6 +191,13 @@ def test_a_server_out_of_reach_fails_the_check() -> None:
     assert code == 1 and "preflight" not in said, said
 
 
+def test_a_dead_webhook_fails_the_check() -> None:
+    with DevServer(LEASEHOLD, "--enable-faults") as dev:
+        dev.fault(action="refuse", code=500, verb="create", resource="leases")
+        code, said = check(dev.url, "--lease-duration=10m", "--", "true")
+    assert code == 1 and "fail  write: " in said and "fail  preflight: " in said, said
+
+
 def test_a_healthy_check_warns_only_of_the_node_even_with_an_old_server() -> None:
     with DevServer(LEASEHOLD, "--enable-faults") as dev:
         dev.fault(action="refuse", code=404, skip=1, count=1)  # the SelfSubjectReview, which follows /version

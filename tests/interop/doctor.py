@@ -2,6 +2,7 @@
 that verb and says what to apply.
 """
 import json
+import socket
 import subprocess
 import unittest
 
@@ -9,6 +10,7 @@ import pytest
 from interop.realserver import NAMESPACE, RESTRICTED
 from support import LEASEHOLD
 from support.process import wait_for
+from support.server import closed_socket
 
 LEASE = "reports"  # the one that deploy/rbac.yaml is about
 ROLE = f"/apis/rbac.authorization.k8s.io/v1/namespaces/{NAMESPACE}/roles/reports"
@@ -83,6 +85,27 @@ class Doctor(unittest.TestCase):
         self.put_rules(self.role["rules"])
         wait_for(lambda: all(f[0] == "ok" for f in examine()[1]["rights"]), "all rights to be back", 30)
         wait_for(lambda: examine()[0] == 0, "the doctor to be content again", 30)
+
+    def test_a_dead_webhook(self):
+        hooks = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations"
+        silent = socket.create_server(("127.0.0.1", 0))
+        self.addCleanup(silent.close)
+        for hook, words in ((closed_socket(), "failed calling webhook"), (silent, "does not answer a trial write")):
+            server.request("POST", hooks, {
+                "apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingWebhookConfiguration", "metadata": {"name": "dead"},
+                "webhooks": [{"name": "dead.example.com", "sideEffects": "None", "admissionReviewVersions": ["v1"],
+                              "clientConfig": {"url": f"https://127.0.0.1:{hook.getsockname()[1]}"},
+                              "rules": [{"apiGroups": ["coordination.k8s.io"], "apiVersions": ["v1"], "resources": ["leases"],
+                                         "operations": ["CREATE"]}]}]})
+
+            def noticed(words=words):
+                code, findings = examine("--timeout=3s")
+                return words in str(findings.get("write")) and (code, findings["write"][0][0])
+            try:
+                self.assertEqual(wait_for(noticed, "the webhook", 60), (1, "fail"))
+            finally:
+                server.request("DELETE", f"{hooks}/dead")
+            wait_for(lambda: examine()[0] == 0, "the end of the webhook", 60)
 
     def test_a_policy_and_a_quota_that_forbid_the_lock(self):
         """Which no review of rights shows."""

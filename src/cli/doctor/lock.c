@@ -30,8 +30,8 @@ static void judge_object(const struct doctor_lock *l, struct doctor_report *r)
 
     if (l->deleting) {
         doctor_find(r, DOCTOR_WARN, "lock", "%s %s is being deleted and waits for its finalizers: %s", l->kind, l->name, finalizers);
-        doctor_advise(r, "remove them (kubectl edit %s %s -n %s); after the deletion, a candidate creates the lock again", l->kind, l->name,
-                      l->namespace_);
+        doctor_advise(r, "stop all candidates, then remove the finalizers (kubectl edit %s %s -n %s): a deleted lock can give two leaders",
+                      l->kind, l->name, l->namespace_);
     } else if (finalizers[0]) {
         doctor_find(r, DOCTOR_WARN, "lock", "%s %s has finalizers: %s", l->kind, l->name, finalizers);
         doctor_advise(r, "a lock needs none; they prevent its deletion while their owner does not run");
@@ -91,7 +91,8 @@ static void judge_foreign(const struct doctor_lock *l, struct doctor_report *r)
         doctor_advise(
             r, "beside Camel's lock, synchronise the clocks, and set --peer-lease if its lease duration is shorter; see docs/camel.md");
     else
-        doctor_advise(r, "another elector, such as client-go's, uses the same lock; if that is not intended, choose another --lock-name");
+        doctor_advise(r, "another elector, such as client-go's, uses the same lock; only if it does other work, stop all your candidates "
+                         "and give them another --lock-name");
 }
 
 static bool has_heirs(const struct doctor_lock *l)
@@ -122,7 +123,7 @@ static void judge_heirs(const struct doctor_lock *l, struct doctor_report *r)
     if (!mark->heir_lease_ms) {
         doctor_find(r, DOCTOR_WARN, "heirs", "%s leads without the option outlive, so an outage of the API server stops its work",
                     l->facts.record.holder);
-        doctor_advise(r, "set it for all candidates");
+        doctor_advise(r, "set outlive and outlive-key-file for all candidates");
     } else if (!mark->heir[0]) {
         doctor_find(r, DOCTOR_WARN, "heirs", "%s has no heirs, so an outage of the API server stops its work", l->facts.record.holder);
         doctor_advise(r, "run at least three candidates with the same key, and allow UDP between them");
@@ -194,7 +195,7 @@ static void judge_free(const struct doctor_lock *l, struct doctor_report *r)
 {
     if (l->full && l->facts.record.kind == RECORD_ABSENT) {
         doctor_find(r, DOCTOR_WARN, "lock", "nobody leads %s, and %s %s may have no room for it", l->group, l->kind, l->name);
-        doctor_advise(r, "choose another --lock-name for it, or move groups that are in the object already");
+        doctor_advise(r, "stop all its candidates, then give them another --lock-name");
         return;
     }
     doctor_find(r, DOCTOR_OK, "lock", "nobody leads: %s %s is free", l->kind, l->name);
@@ -223,24 +224,27 @@ static void judge_record(const struct doctor_lock *l, struct doctor_report *r)
 
 void doctor_judge_write(const struct doctor_write *w, struct doctor_report *r)
 {
-    bool is_stored = w->status == 200 || w->status == 201;
-    /* A missing right is reported as such. Without an answer, nothing is known. */
-    if (!is_stored && !w->by_admission && (w->status == 0 || w->status == 403))
+    bool is_broken = w->status == 0 || w->status >= 500;
+    if (w->status == 200 || w->status == 201) {
+        doctor_find(r, DOCTOR_OK, "write", "the server accepts a trial write of %s %s", w->kind, w->name);
         return;
-    doctor_find(r,
-                is_stored         ? DOCTOR_OK
-                : w->by_admission ? DOCTOR_FAIL
-                                  : DOCTOR_WARN,
-                "write", "the server %s a trial write of %s %s%s%s", is_stored ? "accepts" : "rejects", w->kind, w->name,
-                is_stored ? "" : ": ", is_stored ? "" : w->message);
+    }
+    if (w->status == 403 && !w->by_admission)
+        return; /* a missing right is reported as such */
+
+    doctor_find(r, is_broken || w->by_admission ? DOCTOR_FAIL : DOCTOR_WARN, "write", "the server %s a trial write of %s %s: %s",
+                w->status ? "rejects" : "does not answer", w->kind, w->name, w->message);
     if (w->by_admission)
-        doctor_advise(r, "change that quota or policy, or use another namespace (-n): no candidate can lead");
+        doctor_advise(r, "change that quota or policy: no candidate can lead");
+    else if (is_broken || w->status == 429)
+        doctor_advise(r, "check the admission webhooks and the load of the API server: no candidate can acquire the lock while this lasts");
     else if (w->status == 404)
         doctor_advise(r, "check the name of the namespace (-n)");
     else if (w->status == 409)
         doctor_advise(r, "other clients have changed the lock before each trial; run `doctor` again");
-    else if (!is_stored)
-        doctor_advise(r, "a webhook that does not support dry runs can be the reason; `leasehold candidate` shows what a real write gets");
+    else
+        doctor_advise(r,
+                      "a webhook that does not support dry runs can be the reason; the log of your candidates shows if real writes fail");
 }
 
 void doctor_judge_lock(const struct doctor_lock *l, struct doctor_report *r)
@@ -255,7 +259,8 @@ void doctor_judge_lock(const struct doctor_lock *l, struct doctor_report *r)
                     l->kind, l->name, l->namespace_);
         doctor_advise(
             r,
-            "if no worker runs, create it as in deploy/outlive.yaml: echo '{\"apiVersion\":\"coordination.k8s.io/v1\",\"kind\":\"Lease\","
+            "check the name and namespace; only if no worker runs anywhere, create it as in deploy/outlive.yaml: echo "
+            "'{\"apiVersion\":\"coordination.k8s.io/v1\",\"kind\":\"Lease\","
             "\"metadata\":{\"name\":\"%s\",\"labels\":{\"app.kubernetes.io/managed-by\":\"leasehold\"}}}' | kubectl create -f - -n %s",
             l->name, l->namespace_);
         return;
@@ -263,7 +268,9 @@ void doctor_judge_lock(const struct doctor_lock *l, struct doctor_report *r)
     if (l->status == 404) {
         doctor_find(r, DOCTOR_OK, "lock", "there is no %s %s in namespace %s yet; the first candidate creates it", l->kind, l->name,
                     l->namespace_);
-        doctor_advise(r, "if candidates already run, they use another lock: `leasehold status -A` lists all locks");
+        doctor_advise(
+            r,
+            "if candidates already run, they use another lock: `leasehold status -A` lists Leases, or ConfigMaps with `--lock configmap`");
         return;
     }
     if (l->status != 200) {

@@ -12,12 +12,14 @@
 #include "base/append.h"
 #include "base/fd.h"
 #include "base/proc.h"
+#include "base/time.h"
 #include "cli/doctor/doctor.h"
 #include "supervisor/user.h"
 
 _Static_assert((int)DOCTOR_GROUPS_MAX >= (int)ONE_OF_MAX, "doctor examines all groups of --one-of");
 
-enum { WORDS_MAX = 4096 }; /* longer command lines and environments are ignored */
+enum { WORDS_MAX = 4096 };    /* longer command lines and environments are ignored */
+enum { LEASE_MAX_S = 86400 }; /* no longer lease-duration is valid */
 
 /* ---- /proc ---- */
 
@@ -112,20 +114,52 @@ static void restore_commas(struct arguments *a)
     a->operands_count = 0;
 }
 
+static int read_config(const struct arguments *a, struct run_config *ret, char message[FLAGS_MESSAGE_MAX])
+{
+    return a->command->flags == run_flags ? run_config_read(a, ret, message) : options_election(a->options, &ret->election, message);
+}
+
 void doctor_run_read(struct doctor_run *run, const char *group)
 {
     const struct arguments *a = &run->arguments;
     run_config_free(&run->config);
-    if (a->command->flags == run_flags)
-        run->error = run_config_read(a, &run->config, run->message);
-    else
-        run->error = options_election(a->options, &run->config.election, run->message);
+    run->error = read_config(a, &run->config, run->message);
 
     run->group_count = 0;
     if (run->config.group_count > 0)
         take_groups(a, run->config.groups, run->config.group_count, group, run);
     else if (a->operands_count > 0)
         take_groups(a, a->operands, 1, group, run);
+}
+
+void doctor_run_advise(const struct doctor_run *run, const struct doctor_latency *l, char ret[DOCTOR_TEXT_MAX])
+{
+    static const enum setting_id defaults[] = { SETTING_RENEW_DEADLINE, SETTING_RENEW_INTERVAL, SETTING_RETRY_PERIOD, SETTING_JITTER };
+    char message[FLAGS_MESSAGE_MAX], removed[DOCTOR_TEXT_MAX / 2] = "";
+    struct arguments a = run->arguments;
+    /* Without peer-lease, a leader assumes that Camel waits for as long as our own lease lasts. */
+    bool may_outlast_camel = run->config.election.shared_object && !options_number(a.options, SETTING_PEER_LEASE), fits = false;
+
+    snprintf(ret, DOCTOR_TEXT_MAX,
+             "a longer lease-duration alone does not help: check the server's load, and whether peer-lease or outlive limits the lease");
+    if (run->error || !(a.options = leasehold_options_copy(a.options)))
+        return;
+    for (size_t i = 0; i < sizeof defaults / sizeof *defaults; i++)
+        if (a.options->values[defaults[i]].text && leasehold_options_set(a.options, settings_table[defaults[i]].name, NULL) == 0)
+            append_item(removed, sizeof removed, settings_table[defaults[i]].name);
+
+    for (int seconds = (int)(run->config.election.lease_duration_ns / NS_PER_S); !fits && seconds <= LEASE_MAX_S;
+         seconds += 1 + seconds / 16) {
+        struct run_config c = { .options = NULL };
+        bool is_accepted =
+            options_set_duration(a.options, SETTING_LEASE_DURATION, seconds * NS_PER_S) == 0 && read_config(&a, &c, message) == 0;
+        fits = is_accepted && doctor_latency_fits(l, &c.election);
+        if (fits)
+            snprintf(ret, DOCTOR_TEXT_MAX, "%sset lease-duration to %ds%s%s", may_outlast_camel ? "unless Camel shares the lock, " : "",
+                     seconds, removed[0] ? ", and leave out " : "", removed);
+        run_config_free(&c);
+    }
+    leasehold_options_unref(a.options);
 }
 
 /* `run` overwrites the secrets in its command line with x. */

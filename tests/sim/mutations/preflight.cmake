@@ -2,3 +2,4 @@
 cli_mutation(preflight_runs_the_worker preflight nothing_that_could_disturb)
 cli_mutation(preflight_passes_without_cmd preflight run_would_refuse)
 cli_mutation(preflight_passes_without_server preflight out_of_reach)
+cli_mutation(preflight_passes_with_dead_webhook preflight dead_webhook)

@@ -37,6 +37,7 @@ static struct doctor_settings good_settings(void)
 {
     return (struct doctor_settings){ .lock = "lease",
                                      .environment = "",
+                                     .advice = "other durations",
                                      .election = { .lease_duration_ns = 15 * SECOND_NS,
                                                    .judged_lease_ns = 15 * SECOND_NS,
                                                    .renew_deadline_ns = 10 * SECOND_NS,
@@ -90,13 +91,10 @@ static void trial_write(void **state)
 {
     struct doctor_report r = { .count = 0 };
     struct doctor_write w = { .kind = "Lease", .name = "g", .message = "exceeded quota: q" };
-    static const int silent[] = { 0, 403 };
     (void)state;
-    for (size_t i = 0; i < sizeof silent / sizeof *silent; i++) {
-        w.status = silent[i];
-        doctor_judge_write(&w, &r);
-        assert_int_equal(r.count, 0);
-    }
+    w.status = 403;
+    doctor_judge_write(&w, &r);
+    assert_int_equal(r.count, 0);
     w.status = 201;
     doctor_judge_write(&w, &r);
     found(&r, DOCTOR_OK, "accepts a trial write of Lease g", "");
@@ -148,7 +146,7 @@ static void server(void **state)
     static const struct {
         int status;
         const char *words;
-    } bad[] = { { 0, "cannot connect" }, { 401, "does not accept" }, { 404, "unlike an API server" }, { 502, "502" } };
+    } bad[] = { { 0, "cannot connect" }, { 401, "does not accept" }, { 404, "unlike an API server" }, { 502, "unavailable" } };
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
         r.count = 0;
         s = good;
@@ -199,7 +197,7 @@ static void self_and_namespace(void **state)
     found(&r, DOCTOR_OK, "o; checking that it exists is not allowed", "");
     assert_false(doctor_failed(&r));
     doctor_judge_namespace(&(struct doctor_namespace){ .name = "p", .status = 404, .message = "" }, &r);
-    found(&r, DOCTOR_FAIL, "p does not exist", "kubectl create namespace p");
+    found(&r, DOCTOR_FAIL, "p does not exist", "correct the name");
     doctor_judge_namespace(&(struct doctor_namespace){ .name = "q", .status = 200, .message = "", .terminating = true }, &r);
     found(&r, DOCTOR_FAIL, "q is being deleted", "wait");
 }
@@ -253,7 +251,7 @@ static void rights(void **state)
     all.list[0].status = 404;
     doctor_judge_rights(&all, &r);
     assert_int_equal(r.count, 1);
-    found(&r, DOCTOR_WARN, "no self-reviews", "leasehold candidate");
+    found(&r, DOCTOR_WARN, "no self-reviews", "the log of your candidates");
 }
 
 static void clock_difference(void **state)
@@ -290,10 +288,10 @@ static void latency(void **state)
     struct doctor_latency l = { .path_of = "the lock", .count = 3, .ns = { 30000000, 10000000, 20000000 } };
     (void)state;
     doctor_judge_latency(&l, &s, &r);
-    found(&r, DOCTOR_OK, "half within 20 ms, all within 30 ms, where renew-deadline and renew-interval allow 4.2s", "");
+    found(&r, DOCTOR_OK, "half within 20.0 ms, all within 30.0 ms, where renew-deadline and renew-interval allow 4.2s", "");
     l.ns[1] = 5 * SECOND_NS / 2;
     doctor_judge_latency(&l, &s, &r);
-    found(&r, DOCTOR_WARN, "too tight", "set renew-deadline to 11.7s");
+    found(&r, DOCTOR_WARN, "2500.0 ms, where renew-deadline and renew-interval allow 4.2s, which leaves little reserve", "other durations");
     assert_false(doctor_failed(&r));
     l.ns[1] = 9 * SECOND_NS / 2;
     doctor_judge_latency(&l, &s, &r);
@@ -302,6 +300,98 @@ static void latency(void **state)
     l = (struct doctor_latency){ .path_of = "the lock", .unanswered = 2, .message = "no answer within 10s" };
     doctor_judge_latency(&l, &s, &r);
     found(&r, DOCTOR_FAIL, "2 of 2 requests for the lock had no answer: no answer within 10s", "network");
+}
+
+/* Judges "run g WORDS -- work" on a server with this latency. Returns false if `run` rejects it. `ret` is the advice of all warnings, or
+ * "". */
+static bool advice_for(const char *words, int latency_ms, char ret[DOCTOR_TEXT_MAX])
+{
+    static const struct command command = {
+        .name = "run", .usage = "", .flags = run_flags, .settings = SETTING_FOR_GROUP | SETTING_FOR_CANDIDATE
+    };
+    static struct doctor_report r;
+    const struct doctor_latency l = { .path_of = "the lock", .count = 1, .ns = { latency_ms * (SECOND_NS / 1000) } };
+    struct doctor_run run = { .pid = 0 };
+    char line[512], *argv[32], *rest = NULL;
+    int argc = 0, code;
+    snprintf(line, sizeof line, "run g %s -- work", words);
+    while ((argv[argc] = strtok_r(argc ? NULL : line, " ", &rest)))
+        argc++;
+    assert_true(flags_parse(&command, run_flags, true, argc, argv, &run.arguments, &code));
+    run.error = run_config_read(&run.arguments, &run.config, run.message);
+
+    struct doctor_settings s = { .election = run.config.election, .message = run.error ? run.message : NULL };
+    r.count = 0;
+    doctor_run_advise(&run, &l, s.advice);
+    doctor_judge_latency(&l, &s, &r);
+    doctor_judge_meaning(&s, &l, &(struct doctor_watch){ .denied = false }, &r);
+    ret[0] = '\0';
+    for (size_t i = 0; i < r.count; i++) {
+        assert_null(strstr(r.list[i].finding, "e+"));
+        if (r.list[i].grade == DOCTOR_OK)
+            continue;
+        assert_non_null(strstr(r.list[i].advice, s.advice));
+        memcpy(ret, s.advice, DOCTOR_TEXT_MAX);
+    }
+    doctor_run_free(&run);
+    flags_free(&run.arguments);
+    return run.error == 0;
+}
+
+/* Returns whether there was advice to follow. */
+static bool follow_advice(int lease_s, const char *timing, const char *others, int latency_ms)
+{
+    static const char set[] = "set lease-duration to ";
+    char words[256], name[32] = "", advice[DOCTOR_TEXT_MAX], next[DOCTOR_TEXT_MAX];
+    snprintf(words, sizeof words, "--lease-duration=%ds %s %s", lease_s, timing, others);
+    if (!advice_for(words, latency_ms, advice) || !advice[0])
+        return false;
+
+    const char *value = strstr(advice, set);
+    bool is_limited = strstr(others, "--peer-lease") || strstr(others, "--outlive=30s");
+    if (!value) {
+        if (!is_limited)
+            fail_msg("%s at %d ms: %s", words, latency_ms, advice);
+        return false;
+    }
+    assert_int_equal(strstr(advice, "unless Camel") != NULL, strcmp(others, "--lock=configmap") == 0);
+
+    (void)sscanf(timing, "--%31[^=]", name);
+    snprintf(words, sizeof words, "--lease-duration=%lds %s %s", strtol(value + strlen(set), NULL, 10), strstr(advice, name) ? "" : timing,
+             others);
+    if (!advice_for(words, latency_ms, next) || next[0])
+        fail_msg("%s at %d ms is rejected, or gets more advice: %s", words, latency_ms, next);
+    return true;
+}
+
+static void advised_settings_are_accepted_and_end_the_warnings(void **state)
+{
+    static const int leases_s[] = { 2, 5, 15, 60, 600 };
+    static const char *const timings[] = {
+        "",          "--renew-deadline=3s", "--renew-deadline=10s", "--renew-interval=100ms", "--renew-interval=9s", "--retry-period=8s",
+        "--jitter=4"
+    };
+    static const char *const others[] = { "",
+                                          "--stop-timeout=14s",
+                                          "--kill-margin=3s",
+                                          "--cleanup=true",
+                                          "--on-outage=pause",
+                                          "--once-every=10s",
+                                          "--slots=2",
+                                          "--lock=configmap",
+                                          "--lock=configmap --peer-lease=30s",
+                                          "--peer-lease=15s",
+                                          "--outlive=30s --outlive-key-file=k",
+                                          "--outlive=1h --outlive-key-file=k" };
+    int followed = 0;
+    (void)state;
+    for (size_t i = 0; i < sizeof leases_s / sizeof *leases_s; i++)
+        for (size_t j = 0; j < sizeof timings / sizeof *timings; j++)
+            for (size_t k = 0; k < sizeof others / sizeof *others; k++)
+                for (int latency_ms = 0; latency_ms < 60000; latency_ms = 2 * latency_ms + 110)
+                    followed += follow_advice(leases_s[i], timings[j], others[k], latency_ms);
+    print_message("followed the advice %d times\n", followed);
+    assert_true(followed > 1000);
 }
 
 static struct doctor_lock held_lock(void)
@@ -394,7 +484,7 @@ static void the_lock(void **state)
     l.deleting = true;
     l.finalizers[l.finalizers_count++] = "x/y";
     doctor_judge_lock(&l, &r);
-    found(&r, DOCTOR_WARN, "waits for its finalizers: x/y", "kubectl edit Lease g -n n");
+    found(&r, DOCTOR_WARN, "waits for its finalizers: x/y", "stop all candidates, then remove the finalizers (kubectl edit Lease g -n n)");
     assert_false(doctor_failed(&r));
     l.refusal = "ConfigMap g is immutable";
     doctor_judge_lock(&l, &r);
@@ -469,12 +559,19 @@ static void limits_of_a_report(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(settings),           cmocka_unit_test(settings_without_effect),
-        cmocka_unit_test(trial_write),        cmocka_unit_test(server),
-        cmocka_unit_test(self_and_namespace), cmocka_unit_test(rights),
-        cmocka_unit_test(clock_difference),   cmocka_unit_test(latency),
-        cmocka_unit_test(the_lock),           cmocka_unit_test(a_lock_whose_holder_has_heirs),
-        cmocka_unit_test(the_machine),        cmocka_unit_test(limits_of_a_report),
+        cmocka_unit_test(settings),
+        cmocka_unit_test(settings_without_effect),
+        cmocka_unit_test(trial_write),
+        cmocka_unit_test(server),
+        cmocka_unit_test(self_and_namespace),
+        cmocka_unit_test(rights),
+        cmocka_unit_test(clock_difference),
+        cmocka_unit_test(latency),
+        cmocka_unit_test(the_lock),
+        cmocka_unit_test(a_lock_whose_holder_has_heirs),
+        cmocka_unit_test(the_machine),
+        cmocka_unit_test(limits_of_a_report),
+        cmocka_unit_test(advised_settings_are_accepted_and_end_the_warnings),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
