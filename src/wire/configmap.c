@@ -258,7 +258,8 @@ static bool configmap_refuse(const json_t *object, const char *group, char *mess
         if (released) {
             snprintf(message, size,
                      "group %.80s in ConfigMap %.80s is the lock of a released version of Apache Camel (it has %.103s), which does not use "
-                     "leases: choose another group or ConfigMap (option lock-name), or remove the key when no such Camel runs any more",
+                     "leases: for other work choose another group or ConfigMap (option lock-name), or remove the key when no such Camel "
+                     "runs any more",
                      released, name, key);
             return true;
         }
@@ -271,8 +272,8 @@ static bool configmap_refuse(const json_t *object, const char *group, char *mess
     const char *record = object_text(fields_get(fields_get(fields_get(object, "metadata"), "annotations"), RECORD_ANNOTATION));
     if (record && record[0]) {
         snprintf(message, size,
-                 "ConfigMap %.80s is the lock of another elector (it has the annotation %s), which ignores what Leasehold writes: choose "
-                 "another ConfigMap (option lock-name), or remove the annotation when no such elector runs any more",
+                 "ConfigMap %.80s is the lock of another elector (it has the annotation %s), which ignores what Leasehold writes: for "
+                 "other work choose another ConfigMap (option lock-name), or remove the annotation when no such elector runs any more",
                  name, RECORD_ANNOTATION);
         return true;
     }

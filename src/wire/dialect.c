@@ -46,10 +46,11 @@ bool dialect_is_large(size_t bytes, const char *kind, const char *name, char *me
         const char *consequence;
     } bounds[] = {
         { "ConfigMap", DIALECT_FULL_KIB,
-          "the API server refuses to store more than 1024, so there is no room for new groups: move groups to other objects (option "
-          "lock-name)" },
+          "the API server refuses to store more than 1024, so there is no room for new groups: stop the candidates of some groups, then "
+          "move these groups to other objects (option lock-name)" },
         { "ConfigMap", 256,
-          "every candidate receives all of it with every renewal: spread the groups over several objects (option lock-name)" },
+          "every candidate receives all of it with every renewal: spread the groups over several objects (option lock-name), but stop all "
+          "candidates of a group before it moves" },
         { "Lease", 224, "the API server allows 256 KiB of annotations: remove some before it rejects a renewal" },
     };
     for (size_t i = 0; i < sizeof bounds / sizeof *bounds; i++) {

@@ -154,8 +154,8 @@ static bool lease_refuse(const json_t *object, const char *group, char *message,
     if (strategy && *strategy) {
         snprintf(message, size,
                  "Lease %.80s has the strategy %.80s: Kubernetes itself chooses its holder among LeaseCandidates (coordinated leader "
-                 "election); choose another Lease (group %.80s, option lock-name), or remove spec.strategy when no such candidate runs "
-                 "any more",
+                 "election); for other work choose another Lease (group %.80s, option lock-name), or remove spec.strategy when no such "
+                 "candidate runs any more",
                  name ? name : "?", strategy, group);
         return true;
     }
