@@ -21,6 +21,7 @@ import outlive
 from applied import applied_deployment, applied_stateful_set
 from camel import camel_rollout
 from celery_beat import celery_beat
+from fast_failover import fast_failover
 from guides import guides
 from hardened import hardened_with_kill, hardened_without_kill
 from interop.kubeconfig_hosts import other_hosts
@@ -313,8 +314,8 @@ def kubeconfigs(place: Place) -> None:
 LONG_TESTS: tuple[Test, ...] = (celery_beat, guides, alerts, alerts_without_pods, camel_rollout, applied_deployment, applied_stateful_set,
                                 hardened_with_kill, hardened_without_kill, preflight_stops_a_conversion, preflight_of_a_converted_workload, way_back,
                                 serving)
-TESTS: tuple[Test, ...] = (zone, service, sidecar, sidecar_contrib, owned_lease, rollout, crash_release, removal, stop_signal, one_of, slots,
-                           configmap, pod_age, kubeconfigs, laptop)
+TESTS: tuple[Test, ...] = (fast_failover, zone, service, sidecar, sidecar_contrib, owned_lease, rollout, crash_release, removal, stop_signal, one_of,
+                           slots, configmap, pod_age, kubeconfigs, laptop)
 
 
 # ---- the run --------------------------------------------------------------------------------------------------------
