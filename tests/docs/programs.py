@@ -262,7 +262,7 @@ NOT_PLAYED = {
     "tests/interop/controller_runtime.py plays it with a real manager": {"docs/go.md": ["NewManager"]},
     "tests/interop/hosts.py plays it in PostgreSQL": {"examples/fencing/postgresql_worker.c": [""]},
     "it leads four groups, and its work is that of docs/library.md": {"docs/members.md": ["balance="]},
-    "the tests have no compiler for it, and the page says that no test covers it": {"docs/sidecar.md": ["CancellationTokenSource"]},
+    "the tests have no compiler for it, and docs/reference/builds.md says that no test covers it": {"docs/sidecar.md": ["CancellationTokenSource"]},
     "tests/node/celery_beat.py plays it under `leasehold run`": {"examples/celery/tasks.py": [""]},
     "it is a part of a program that is played": {
         "examples/service-c/reports.c": [""], "examples/service-c/reports.h": [""], "examples/service-cpp/reports.hpp": [""],
