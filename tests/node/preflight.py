@@ -1,12 +1,18 @@
-"""`leasehold preflight` and the way back from a failed first step, by the commands of docs/inject.md (`make node-test ONLY=preflight,way_back`)."""
+"""`leasehold preflight` and the way back from a failed first step, by the commands of docs/inject.md and docs/helm.md.
+
+`make node-test ONLY=preflight,way_back`
+"""
 from __future__ import annotations
 
 import contextlib
 import json
+import re
 import subprocess
 from collections.abc import Iterator
 
+from guides import await_only_ready_pods
 from images import STATIC
+from interop.realserver import REPOSITORY
 from page import PATIENCE_S, Page
 from place import Object, Place, container_of, ensure, now, pod_of
 from support.process import wait_for
@@ -15,23 +21,65 @@ from website import Client
 POD = "reports-leasehold-preflight"
 SERVICE = "\n---\n{apiVersion: v1, kind: Service, metadata: {name: reports}, spec: {selector: {app: reports}, ports: [{port: 80, targetPort: 8080}]}}\n"
 SERVER = "echo 1 >/dev/shm/index.html && httpd -p 8080 -h /dev/shm && exec stamper /data/$(hostname)"
+OF_THE_NODE = {"memory", "priority", "freezer", "platform"}  # the warnings that the guide explains
+OF_THE_TEST = {"latency", "tls"}  # its server is busy, and has a certificate for two days
+
+
+class AdminsPage(Page):
+    """Its reader is the admin of one namespace, and has no other rights. With Helm, the current namespace is another one."""
+
+    def __init__(self, place: Place, name: str, helm_version: int = 0) -> None:
+        super().__init__(place, name)
+        self.helm_version = helm_version
+        place.kubectl("create", "rolebinding", "reader", "--clusterrole=admin", f"--user={place.name}")
+        wait_for(lambda: self.run("kubectl auth can-i -n shop create pods").returncode == 0, "the rights of an admin", PATIENCE_S, 1)
+
+    def run(self, line: str) -> subprocess.CompletedProcess[str]:
+        node, name = self.place.node, self.place.name
+        current = "default" if self.helm_version else name
+        return super().run("\n".join([
+            "set +o pipefail",  # as in a user's shell
+            f'kubectl() {{ {node.programs}/kubectl --cache-dir={node.folder}/kube-cache --as={name} --namespace={current} "$@"; }}',
+            f'helm() {{ {node.tools}/bin/helm{self.helm_version} --kube-as-user={name} "$@"; }}',
+            line.replace("-n shop", f"-n {name}")]))
 
 
 class Reader:
     """Runs the application of the guide behind a Service, and follows the guide."""
 
-    def __init__(self, place: Place) -> None:
-        self.place, self.page = place, Page(place, "docs/inject.md")
+    def __init__(self, place: Place, helm_version: int = 0) -> None:
+        guide = Page(place, "docs/inject.md")
+        self.place, self.page = place, AdminsPage(place, "docs/helm.md" if helm_version else guide.name, helm_version)
         self.check_fence, self.findings_fence = self.page.fences("Check first", "sh")
-        self.first_step, self.way_back, self.second_step = self.page.fences("Convert your Deployment", "sh")
-        self.page.write("app.yaml", self.page.fences("Check first", "yaml")[0] + SERVICE, self.add_server)
-        place.kubectl("apply", "-f", self.page.folder / "app.yaml")
+        self.first_step, self.way_back, self.second_step = guide.fences("Convert your Deployment", "sh")
+        self.page.write("app.yaml", guide.fences("Check first", "yaml")[0] + SERVICE, self.add_server)
+        if helm_version:
+            self.install_chart(prints_namespace=helm_version == 4)
+        else:
+            place.kubectl("apply", "-f", self.page.folder / "app.yaml")
         place.rolled_out(patience_s=PATIENCE_S)
         self.client = Client(place.get("api/v1", "services/reports")["spec"]["clusterIP"], limit_s=20)
 
     def add_server(self, deployment: Object) -> None:
-        pod_of(deployment).update(volumes=[{"name": "data", "hostPath": {"path": str(self.place.data)}}], terminationGracePeriodSeconds=1)
-        container_of(deployment).update(command=["sh", "-c", SERVER], volumeMounts=[{"name": "data", "mountPath": "/data"}])
+        """As in many charts, a copy in an emptyDir covers a file of the image."""
+        container = container_of(deployment)
+        copy = {"name": "copy", "image": container["image"], "command": ["cp", "/etc/group", "/copy"], "volumeMounts": [{"name": "copy", "mountPath": "/copy"}]}
+        pod_of(deployment).update(volumes=[{"name": "data", "hostPath": {"path": str(self.place.data)}}, {"name": "copy", "emptyDir": {}}],
+                                  initContainers=[copy], terminationGracePeriodSeconds=1)
+        container.update(command=["sh", "-c", SERVER],
+                         volumeMounts=[{"name": "data", "mountPath": "/data"}, {"name": "copy", "mountPath": "/etc/group", "subPath": "group"}])
+
+    def install_chart(self, prints_namespace: bool) -> None:
+        chart = self.page.folder / "chart"
+        (chart / "templates").mkdir(parents=True)
+        (chart / "Chart.yaml").write_text("{apiVersion: v2, name: reports, version: 1.0.0}")
+        deployment, service = json.loads((self.page.folder / "app.yaml").read_text())["items"]
+        container_of(deployment)["livenessProbe"] = {"exec": {"command": ["true"]}, "timeoutSeconds": 60}  # the dry run must remove this handler
+        for one in deployment, service:
+            if not prints_namespace:
+                del one["metadata"]["namespace"]
+            (chart / f"templates/{one['kind']}.yaml").write_text("".join(f"{key}: {json.dumps(value)}\n" for key, value in one.items()))
+        self.page.play_fence("helm install -n shop reports ./chart", None)
 
     def await_answers(self) -> float:
         """Returns a time from which the Service answers."""
@@ -80,16 +128,16 @@ class Reader:
         wait_for(shows_the_reasons, lambda: f"{reasons} in {shown}", PATIENCE_S, 2)
         ensure(done.returncode != 0 and "condition met" not in done.stdout, done.stdout)
         if POD in self.place.names():
-            ensure(self.page.run(self.check_fence.split("&&")[1].replace("--timeout=1m", "--timeout=1s")).returncode != 0, "the Pod has succeeded")
+            ensure(self.page.run(self.check_fence.split("&&")[-1].replace("--timeout=1m", "--timeout=1s")).returncode != 0, "the Pod has succeeded")
         self.page.play_fence(removal, None)
 
 
 @contextlib.contextmanager
 def policy(place: Place, group: str, resource: str, rule: str, trial: Object) -> Iterator[None]:
-    """Rejects new objects of this namespace that break the rule, such as `trial`."""
+    """Rejects objects of this namespace that break the rule, such as `trial`."""
     api, name = "admissionregistration.k8s.io/v1", f"{place.name}-{resource}"
     match = {"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": place.name}},
-             "resourceRules": [{"apiGroups": [group], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": [resource]}]}
+             "resourceRules": [{"apiGroups": [group], "apiVersions": ["v1"], "operations": ["CREATE", "UPDATE"], "resources": [resource]}]}
     objects = json.dumps({"apiVersion": "v1", "kind": "List", "items": [
         {"apiVersion": api, "kind": "ValidatingAdmissionPolicy", "metadata": {"name": name},
          "spec": {"matchConstraints": match, "validations": [{"expression": rule}]}},
@@ -110,6 +158,18 @@ def policy(place: Place, group: str, resource: str, rule: str, trial: Object) ->
     wait_for(lambda: not is_rejected(), "the policy to end", PATIENCE_S, 1)
 
 
+def assert_dry_run_stops(reader: Reader) -> None:
+    """A policy for Deployments does not see the Pod of the check."""
+    trial = json.loads(reader.place.kubectl("create", "deployment", "trial", "--image=a", "--dry-run=client", "-o", "json"))
+    pod_of(trial)["initContainers"] = [{"name": "b", "image": STATIC}]
+    with policy(reader.place, "apps", "deployments", f"object.spec.template.spec.initContainers.all(one, one.image != '{STATIC}')", trial):
+        reader.assert_stops(f"--image {STATIC}", "denied request")
+
+
+def assert_healthy(findings: str) -> None:
+    ensure("ok    preflight" in findings and set(re.findall(r"(?m)^warn  (\w+)", findings)) <= OF_THE_NODE | OF_THE_TEST, findings)
+
+
 def preflight_stops_a_conversion(place: Place) -> None:
     reader, image = Reader(place), f"--image {STATIC}"
     container = {"name": "a", "image": "a"}
@@ -117,6 +177,7 @@ def preflight_stops_a_conversion(place: Place) -> None:
     with reader.undisturbed():
         reader.assert_stops("--image 127.0.0.1:1/leasehold:1", "ImagePullBackOff")
         reader.assert_stops(f"{image} -- reports-wroker", "fail  command: reports-wroker is in no directory of PATH", "fail  preflight")
+        assert_dry_run_stops(reader)
         with policy(place, "", "pods", "!has(object.spec.initContainers)", pod):
             reader.assert_stops(image, "denied request")
         with policy(place, "rbac.authorization.k8s.io", "rolebindings", "false",
@@ -128,6 +189,10 @@ def preflight_stops_a_conversion(place: Place) -> None:
         ensure("warn  command: /data/worker is not checked" in findings, findings)
         ensure(not place.kubectl("get", "leases", "-o", "name"), "the check has created a Lease")
 
+        closed_port = json.dumps([{"name": "KUBERNETES_SERVICE_HOST", "value": "127.0.0.1"}])  # this node enforces no NetworkPolicy
+        reader.page.replace("app.yaml", '"command": ["sh"', f'"env": {closed_port}, "command": ["sh"')
+        reader.assert_stops(image, "allow egress", "fail  preflight")
+
 
 def preflight_of_a_converted_workload(place: Place) -> None:
     """The leader keeps its term and its Role. A check that has passed earlier does not let a later one pass."""
@@ -137,12 +202,35 @@ def preflight_of_a_converted_workload(place: Place) -> None:
     wait_for(lambda: "pod-deletion-cost" in place.field(f"pod/{place.holder()}", "{.metadata.annotations}"), "the leader's notices", PATIENCE_S, 1)
     term = place.lease()["spec"]["acquireTime"]
     with reader.undisturbed():
-        ensure("ok    preflight" in reader.assert_passes(), "no result")
+        assert_healthy(reader.assert_passes())
         reader.page.play_fence(reader.check_fence.replace("--timeout=1m", f"--timeout={PATIENCE_S}s"), None)
         done = reader.run(reader.check_fence, "--image 127.0.0.1:1/leasehold:1")
         ensure(done.returncode != 0 and "AlreadyExists" in done.stdout and "condition met" not in done.stdout, done.stdout)
         reader.page.play_fence(reader.findings_fence, None)
     ensure(place.lease()["spec"]["acquireTime"] == term, f"the term has ended: {place.lease()}")
+
+
+def preflight_with_helm(place: Place, version: int) -> None:
+    reader = Reader(place, version)
+    with reader.undisturbed():
+        assert_dry_run_stops(reader)
+        assert_healthy(reader.assert_passes())
+
+    (reader.page.folder / "deploy").symlink_to(REPOSITORY / "deploy")
+    warnings, helm3, helm4 = reader.page.fences("Convert the release", "sh")
+    reader.page.play_fence(warnings, None)
+    for step, replicas in zip(re.split(r"(?=# The second step)", helm3 if version == 3 else helm4), (1, 3), strict=True):
+        reader.page.play_fence(step, None)
+        place.rolled_out(patience_s=PATIENCE_S)
+        await_only_ready_pods(place, replicas)
+
+
+def preflight_with_helm3(place: Place) -> None:
+    preflight_with_helm(place, 3)
+
+
+def preflight_with_helm4(place: Place) -> None:
+    preflight_with_helm(place, 4)
 
 
 def way_back(place: Place) -> None:
