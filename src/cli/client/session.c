@@ -159,8 +159,8 @@ bool session_report_no_lock(const struct session *s, const leasehold_group *g)
     if (leasehold_group_record(g, &r) != 1 || r.state != LEASEHOLD_RECORD_ABSENT)
         return false;
     const char *name = leasehold_group_lock_name(g), *other = strcmp(name, leasehold_group_name(g)) != 0 ? leasehold_group_name(g) : "";
-    cli_log(s->command, "there is no lock %s/%s%s%s in namespace %s; `%s status -A` lists all locks", leasehold_group_lock(g), name,
-            other[0] ? " for group " : "", other, leasehold_group_namespace(g), program_name);
+    cli_log(s->command, "there is no lock %s/%s%s%s in namespace %s; `%s status -A` lists Leases, or ConfigMaps with `--lock configmap`",
+            leasehold_group_lock(g), name, other[0] ? " for group " : "", other, leasehold_group_namespace(g), program_name);
     return true;
 }
 
