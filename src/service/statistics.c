@@ -14,7 +14,13 @@ uint64_t leasehold_latency_bound_ns(size_t bucket)
 
 struct statistics_before statistics_look(const struct election *e)
 {
-    return (struct statistics_before){ .state = election_state(e), .stop_at = election_stop_at(e), .wrote = election_is_writing(e) };
+    /* The promises of heirs also extend the term. If they counted as slack, they would hide that renewals are late. */
+    const struct election_settings *s = election_settings(e);
+    leasehold_time renewed_at = election_renewed_at(e);
+    leasehold_time stop_at = s->outlive_ns ? time_after(renewed_at, election_settings_term_ns(s)) : election_stop_at(e);
+    return (struct statistics_before){
+        .state = election_state(e), .renewed_at = renewed_at, .stop_at = stop_at, .wrote = election_is_writing(e)
+    };
 }
 
 static uint64_t since(int64_t from_ns, int64_t to_ns)
@@ -70,7 +76,10 @@ void statistics_step(struct leasehold_statistics *s, const struct statistics_bef
                      const struct election_event *event, const struct election_update *update)
 {
     count_event(s, before, event);
-    if (update->extended && event->kind == ELECTION_WRITTEN && before->state == ELECTION_LEADER)
+    bool is_renewed = update->extended && event->kind == ELECTION_WRITTEN;
+    if (election_settings(e)->outlive_ns) /* a promise may have extended the term further already */
+        is_renewed = election_renewed_at(e).boot_ns > before->renewed_at.boot_ns && election_is_leading(e, now);
+    if (is_renewed && before->state == ELECTION_LEADER)
         count_renewal(s, before, e, now);
     if (update->started_leading)
         s->terms++;

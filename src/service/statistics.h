@@ -11,7 +11,7 @@
 /* The state before a step that is needed to judge the step. */
 struct statistics_before {
     enum election_state state;
-    leasehold_time stop_at;
+    leasehold_time renewed_at, stop_at;
     bool wrote; /* a write was under way */
 };
 
