@@ -20,13 +20,14 @@ groups:
       description: "No candidate of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} that is scraped has led for a minute, or none is left. `leasehold status{{ with $labels.namespace }} -n {{ . }}{{ end }} {{ $labels.name }}` says who holds the lock."
   - alert: LeaseholdTwoLeaders
     # After a handover, Prometheus keeps the last sample of the old leader until the next scrape. Two minutes are longer than two scrapes.
+    # The command has no -n, which would replace the namespace that the candidate uses.
     expr: sum by (namespace, name) (leader_election_master_status and leasehold_leader_known) > 1
     for: 2m
     labels:
       severity: critical
     annotations:
       summary: "{{ $value }} processes lead {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }}"
-      description: "Each says that it holds the lock: do they use the same kind of lock, of the same name, on the same API server? `leasehold doctor{{ with $labels.namespace }} -n {{ . }}{{ end }} {{ $labels.name }}` shows which lock each of them uses: run it where they run."
+      description: "Each says that it holds the lock: do they use the same kind of lock, of the same name and namespace, on the same API server? `leasehold doctor {{ $labels.name }}` shows which lock each of them uses: run it where they run."
   - alert: LeaseholdWorkerNotReady
     # Only a `leasehold run` that leads exports this metric. It keeps the lease while its worker is not ready, so no standby takes over. The
     # time goes on if the next leader is not ready either. It includes the start of the worker: raise it if that takes longer.
@@ -61,14 +62,41 @@ groups:
       summary: "A leader of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} lost its lock"
       description: "It could not renew in time, or somebody else wrote the lock. Its work was stopped."
   - alert: LeaseholdLittleSlack
-    # When all is well and the settings are the defaults, a leader has more than 6 s left at each renewal. This alert fires below half of that.
-    expr: min by (namespace, name) (leasehold_renew_slack_seconds and leader_election_master_status == 1) < 3
+    # Fires if a quarter of the renewals leave less than 3 s, and less time than a renewal uses. A healthy leader leaves twice that time, also
+    # with a short lease. The last line is the time used: the pause between two renewals, which grows on a throttled machine, plus the wait
+    # for the answer. Its sums include all candidates, so that a change of leader does not look like a pause.
+    expr: |
+      min by (namespace, name) (quantile_over_time(0.25, leasehold_renew_slack_seconds[5m]) and leader_election_master_status == 1)
+      < 3
+      < (1 + sum by (namespace, name) (rate(leasehold_renew_duration_seconds_sum[5m]))) / sum by (namespace, name) (rate(leasehold_renewals_total[5m]))
     for: 5m
     labels:
       severity: warning
     annotations:
       summary: "Renewals of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} come late"
-      description: "{{ $value | humanizeDuration }} were left of the term at the newest renewal: the API server is slow, or this machine is."
+      description: "{{ $value | humanizeDuration }} were left of the term at a late renewal: the API server is slow, or this machine is."
+  - alert: LeaseholdStandbyCutOff
+    # The group has a leader, but this standby does not see it. With --outlive, a standby may still count on the leader for the long lease,
+    # so the rule also finds a standby whose reads all fail.
+    expr: |
+      leader_election_master_status == 0
+      and (leasehold_leader_known == 0 or rate(leasehold_read_failures_total[2m]) > 0 and rate(leasehold_reads_total[2m]) == 0)
+      and on (namespace, name, lock, lock_name) (leader_election_master_status == 1 and leasehold_leader_known)
+    for: 5m
+    labels:
+      severity: warning
+    annotations:
+      summary: "A standby of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} cannot take over"
+      description: "{{ or $labels.pod $labels.instance }} cannot read the leader's lock. Read its log, and run `leasehold doctor {{ $labels.name }}` where it runs."
+  - alert: LeaseholdRolloutStuck
+    # Only the Pods of the failed revision report this, so a rollback ends the alert. They are unready: scrape such Pods, too.
+    expr: max by (namespace, name) (leasehold_rollout_stuck) == 1
+    for: 5m
+    labels:
+      severity: warning
+    annotations:
+      summary: "The rollout of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} is stuck"
+      description: "The new revision has failed its trial or its --check. Roll back soon: each replaced Pod gets another trial. `leasehold status{{ with $labels.namespace }} -n {{ . }}{{ end }} {{ $labels.name }}` and the log of an unready Pod say more."
   - alert: LeaseholdNoHeirs
     # Only for leaders with --outlive. A rollout replaces the heirs, too, but only for moments.
     expr: min by (namespace, name) (leasehold_heirs and leader_election_master_status == 1) == 0

@@ -148,6 +148,15 @@ static void put_worker(FILE *to, const struct metrics_row *rows, size_t count)
             put_sample(to, "leasehold_worker_ready", &rows[i], rows[i].is_worker_ready);
 }
 
+static void put_rollout(FILE *to, const struct metrics_row *rows, size_t count)
+{
+    if (count == 0 || !rows[0].has_revision)
+        return;
+    put_family(to, "leasehold_rollout_stuck", "gauge", "1 while this candidate is unready because its revision has failed, else 0");
+    for (size_t i = 0; i < count; i++)
+        put_sample(to, "leasehold_rollout_stuck", &rows[i], rows[i].is_stuck);
+}
+
 /* Only for groups with the option outlive. */
 static void put_heirs(FILE *to, const struct metrics_row *rows, size_t count)
 {
@@ -202,6 +211,7 @@ void metrics_write(FILE *to, const struct metrics_row *rows, size_t count, const
     put_histogram(to, rows, count);
     put_slack(to, rows, count);
     put_worker(to, rows, count);
+    put_rollout(to, rows, count);
     put_heirs(to, rows, count);
     put_long_waits(to, rows, count);
     if (numbers) {

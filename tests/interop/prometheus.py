@@ -25,10 +25,10 @@ def promtool(*arguments, stdin=""):
     return subprocess.run([f"{tools()}/promtool", *arguments], input=stdin, capture_output=True, text=True, timeout=PATIENCE_S)
 
 
-def questions():
-    """Of the dashboard, with Grafana's variables filled in."""
+def questions(title=None):
+    """Of the dashboard or of one panel, with Grafana's variables filled in."""
     dashboard = json.loads((REPOSITORY / "deploy" / "grafana-dashboard.json").read_text())
-    asked = [target["expr"] for panel in dashboard["panels"] for target in panel["targets"]]
+    asked = [target["expr"] for panel in dashboard["panels"] if title in (None, panel["title"]) for target in panel["targets"]]
     return [re.sub(r"\$(namespace|group)", ".*", re.sub(r"\$__\w+", "5m", expression)) for expression in asked]
 
 
@@ -72,7 +72,7 @@ class Prometheus(unittest.TestCase):
 
     def test_the_metrics_are_metrics(self):
         port, = free_ports(1)
-        script = '"$0" run g -- true && exec "$0" run g --outlive 1m --outlive-key-file "$1" --http "$2" -- sleep 1000'  # the first creates the Lease
+        script = '"$0" run g -- true && exec "$0" run g --revision a --outlive 1m --outlive-key-file "$1" --http "$2" -- sleep 1000'  # the first creates the Lease
         with tempfile.NamedTemporaryFile("w") as key:
             key.write("sixteen and more characters")
             key.flush()

@@ -71,7 +71,7 @@ tests:
     - exp_labels: {severity: critical, namespace: a, name: g}
       exp_annotations:
         summary: 2 processes lead a/g
-        description: "Each says that it holds the lock: do they use the same kind of lock, of the same name, on the same API server? `leasehold doctor -n a g` shows which lock each of them uses: run it where they run."
+        description: "Each says that it holds the lock: do they use the same kind of lock, of the same name and namespace, on the same API server? `leasehold doctor g` shows which lock each of them uses: run it where they run."
 
 - name: other electors have the same metric, and are none of ours
   interval: 15s
@@ -103,6 +103,10 @@ tests:
   input_series:
   - {series: 'leader_election_master_status{namespace="a", name="g", pod="1"}', values: "1x60"}
   - {series: 'leasehold_renew_slack_seconds{namespace="a", name="g", pod="1"}', values: "2x60"}
+  - {series: 'leasehold_renewals_total{namespace="a", name="g", pod="1"}', values: "0+2x60"}
+  - {series: 'leasehold_renew_duration_seconds_sum{namespace="a", name="g", pod="1"}', values: "0+1x60"}
+  - {series: 'leasehold_renewals_total{namespace="b", name="g", pod="1"}', values: "0+4x60"}
+  - {series: 'leasehold_renew_duration_seconds_sum{namespace="b", name="g", pod="1"}', values: "0+1x60"}
   - {series: 'leader_election_master_status{namespace="b", name="g", pod="1"}', values: "1x60"}
   - {series: 'leasehold_renew_slack_seconds{namespace="b", name="g", pod="1"}', values: "6x60"}
   - {series: 'leader_election_master_status{namespace="b", name="g", pod="2"}', values: "0x60"}
@@ -114,7 +118,30 @@ tests:
     - exp_labels: {severity: warning, namespace: a, name: g}
       exp_annotations:
         summary: Renewals of a/g come late
-        description: "2s were left of the term at the newest renewal: the API server is slow, or this machine is."
+        description: "2s were left of the term at a late renewal: the API server is slow, or this machine is."
+
+- name: a new group with a short lease gets a new leader every two minutes
+  interval: 15s
+  input_series:
+  - {series: 'leader_election_master_status{name="g", pod="1"}', values: "1x7 stale"}
+  - {series: 'leasehold_renew_slack_seconds{name="g", pod="1"}', values: "2.2x7 stale"}
+  - {series: 'leasehold_renewals_total{name="g", pod="1"}', values: "0+13x7 stale"}
+  - {series: 'leasehold_renew_duration_seconds_sum{name="g", pod="1"}', values: "0x7 stale"}
+  - {series: 'leader_election_master_status{name="g", pod="2"}', values: "_x8 1x7 stale"}
+  - {series: 'leasehold_renew_slack_seconds{name="g", pod="2"}', values: "_x8 2.2x7 stale"}
+  - {series: 'leasehold_renewals_total{name="g", pod="2"}', values: "_x8 0+13x7 stale"}
+  - {series: 'leasehold_renew_duration_seconds_sum{name="g", pod="2"}', values: "_x8 0x7 stale"}
+  - {series: 'leader_election_master_status{name="g", pod="3"}', values: "_x16 1x7 stale"}
+  - {series: 'leasehold_renew_slack_seconds{name="g", pod="3"}', values: "_x16 2.2x7 stale"}
+  - {series: 'leasehold_renewals_total{name="g", pod="3"}', values: "_x16 0+13x7 stale"}
+  - {series: 'leasehold_renew_duration_seconds_sum{name="g", pod="3"}', values: "_x16 0x7 stale"}
+  - {series: 'leader_election_master_status{name="g", pod="4"}', values: "_x24 1x40"}
+  - {series: 'leasehold_renew_slack_seconds{name="g", pod="4"}', values: "_x24 2.2x40"}
+  - {series: 'leasehold_renewals_total{name="g", pod="4"}', values: "_x24 0+13x40"}
+  - {series: 'leasehold_renew_duration_seconds_sum{name="g", pod="4"}', values: "_x24 0x40"}
+  alert_rule_test:
+  - {alertname: LeaseholdLittleSlack, eval_time: 5m30s}
+  - {alertname: LeaseholdLittleSlack, eval_time: 7m}
 
 - name: a leader without heirs, one with two, and one that needs none
   interval: 15s
