@@ -247,3 +247,15 @@ def test_the_hint_of_status_finds_both_kinds_of_lock(tmp_path):
         command, option = re.findall(r"`(?:leasehold )?(.*?)`", status.text())
         group.spawn("leases", *command.split()).says(lease.name)
         group.spawn("configmaps", *command.split(), *option.split()).says(configmap.name)
+
+
+def test_promises_hide_no_late_renewal(tmp_path):
+    with Group(tmp_path) as group:
+        leader = slow_server(group, *group.fast(), ms=1000)
+
+        def value(metric):
+            return scrape(leader).get((f"leasehold_{metric}", 'name="g"'), 0)
+
+        wait_for(lambda: value("heirs") == 2, "the heirs", every_s=0.5)
+        before = value("renewals_total")
+        wait_for(lambda: value("renewals_total") >= before + 3 and value("renew_slack_seconds") < 1.5, "late renewals", every_s=0.5)
