@@ -29,7 +29,7 @@ from website import Client
 FIRST, SECOND = EVENTS = "first_step", "second_step"
 INSTALL_SLOT_S = 1
 SLOT_S = 8
-MOST_EXTRA_S = 2
+MOST_EXTRA_S = 2  # the Pod has two more containers, which the kubelet starts in turn
 
 
 def manifests(side: Side) -> str:
@@ -98,7 +98,7 @@ def main() -> int:
         await_quiet()
 
         in_slots(meter, sides, first_step, SLOT_S)
-        extra_s = median_s(meter, LEASEHOLD) - median_s(meter, RECREATE)
+        extra_s = round(median_s(meter, LEASEHOLD) - median_s(meter, RECREATE), 2)
         meter.check(converted[0], extra_s <= MOST_EXTRA_S, f"the median is {extra_s:.2f} s above that of Recreate; the limit is {MOST_EXTRA_S} s")
         in_slots(meter, converted, second_step, SLOT_S)
     return 1 if meter.failures else 0
