@@ -99,11 +99,12 @@ class Http(World):
         deploy = pathlib.Path(__file__).resolve().parents[2] / "deploy"
         key = self.folder / "key"
         key.write_text("0123456789abcdef")
-        _, port = self.served("run", "g", "--identity", "a", "--outlive", "1h", "--outlive-key-file", key, rest=("--", "sleep", "1000"))
+        _, port = self.served("run", "g", "--identity", "a", "--outlive", "1h", "--outlive-key-file", key, "--revision", "1",
+                              rest=("--", "sleep", "1000"))
         served = set(re.findall(r"^# TYPE (\S+)", get(port, "/metrics")[1], re.M))
         dashboard = json.loads((deploy / "grafana-dashboard.json").read_text())
         asked = [target["expr"] for panel in dashboard["panels"] for target in panel["targets"]]
-        alerts = re.findall(r"^    expr: (.*)$", (deploy / "prometheus-rules.yml").read_text(), re.M)
+        alerts = re.findall(r"^    expr: (.*(?:\n      .*)*)", (deploy / "prometheus-rules.yml").read_text(), re.M)
         self.assertGreater(len(alerts), 3)
         for expression in asked + alerts:
             names = re.findall(r"\b(?:leasehold|leader_election)_[a-z_]+", expression)
