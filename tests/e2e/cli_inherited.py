@@ -44,12 +44,20 @@ def cgroup_of(pid: int) -> dict[str, object]:
     return {"cgroups of v1": old, "cgroup": unified, "limits of the cgroup": {file.name: file.read_text() for file in files if file.exists()}}
 
 
+def has_closed(proc: pathlib.Path, file: pathlib.Path) -> bool:
+    try:
+        return not any(link.samefile(file) for link in (proc / "fd").iterdir())
+    except FileNotFoundError:  # a descriptor has just been closed
+        return False
+
+
 def observe(report: pathlib.Path) -> dict[str, object]:
     """Returns what the observer can see, by the names of the table. What the table does not foresee gets its own name."""
     wait_for(lambda: any(line.startswith("ready:") for line in whole_lines(report)), f"the observer of {report.name}")
     said = {name: value.strip() for name, _, value in (line.partition(":") for line in whole_lines(report))}
     pid = int(said["ready"])
     proc = pathlib.Path("/proc", str(pid))
+    wait_for(lambda: has_closed(proc, report), f"the observer to close {report.name}")
     seen: dict[str, object] = {name: said[name] for name in FIELDS} | cgroup_of(pid)
     seen |= {"no_new_privs": said["NoNewPrivs"], "parent": said["PPid"], "process group": os.getpgid(pid), "session": os.getsid(pid)}
     seen |= {name: (proc / name).read_text() for name in ("limits", "oom_score_adj", "coredump_filter")}
