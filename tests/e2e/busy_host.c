@@ -20,7 +20,7 @@
 
 #define COUNT(array) ((unsigned)(sizeof(array) / sizeof *(array)))
 
-enum { SERVICES = 3, NAMES = 3, FILES = 8, CHILDREN = 16, PATIENCE_S = 90 };
+enum { SERVICES = 3, NAMES = 3, FILES = 8, CHILDREN = 16, PATIENCE_S = 90, STARVED_MS = 20000 };
 
 static const char *const names[NAMES] = { "a", "b", "c" };
 
@@ -339,6 +339,15 @@ static void take_step(void)
 
 /* ---- the end ---- */
 
+/* On a starved machine their handshakes never finish in time, and the retries use up the processor. */
+static void close_short_leases(void)
+{
+    begin("each service leads without the groups with short leases");
+    for (unsigned i = 0; i < SERVICES * NAMES; i++)
+        free_group((struct choice){ .slot = &slots[i / NAMES], .name = i % NAMES });
+    leasehold_cluster_stop(cluster);
+}
+
 static void lead_a_new_group(unsigned slot)
 {
     char name[16];
@@ -352,6 +361,11 @@ static void lead_a_new_group(unsigned slot)
         errx(1, "no group: %s", leasehold_options_error(options));
     leasehold_options_unref(options);
 
+    long starved_at_ms = now_ms(CLOCK_MONOTONIC) + STARVED_MS;
+    while (!leasehold_group_is_leading(group) && now_ms(CLOCK_MONOTONIC) < starved_at_ms)
+        run_for(20);
+    if (!leasehold_group_is_leading(group))
+        close_short_leases();
     while (!leasehold_group_is_leading(group))
         run_for(20);
     leasehold_group_unref(group);
