@@ -69,7 +69,7 @@ def main() -> int:
     parser = parser_of(__doc__)
     parser.add_argument("--only", default=USUAL, metavar="EVENT,...", help=f"of {', '.join(CHOICES)} (%(default)s)")
     parser.add_argument("--rounds", type=int, default=5, help="of each upgrade (%(default)s), and at most 3 on the overloaded node")
-    parser.add_argument("--toleration", type=int, metavar="SECONDS", help="how long Pods stay on an unreachable node, instead of 300 s: for a quick try")
+    parser.add_argument("--toleration", type=int, metavar="SECONDS", help="how long Pods stay on an unreachable node, instead of 300 s")
     options = parser.parse_args()
     events = options.only.split(",")
     if unknown := set(events) - set(CHOICES):
