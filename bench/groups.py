@@ -7,17 +7,19 @@ Requests are those of the server's counters, six PUTs of a Lease a minute among 
 threads by the scheduler's account. Memory a group is what N groups have more than one, by N - 1. `lost` are terms that had to begin anew: any
 says that the machine was too busy, and that the other figures are of no use.
 
-With --slow, a proxy delays each answer once all groups are led. A leader only writes, so this is a server with slow writes. `lost` is then
-the result, `connections` were opened meanwhile, and `unreleased` Leases still had a holder after TERM.
+With --slow, a proxy delays each answer once all groups are led. A leader only writes, so this is a server with slow writes. `connections`
+were opened meanwhile. `lost` is counted after the delay, once the server shows a leader of every Lease. Then the delay returns, and
+`unreleased` Leases still had a holder after TERM.
 """
 import argparse
 import pathlib
 import tempfile
 import time
+from datetime import UTC, datetime, timedelta
 
 import results
 from crowd import OURS, PEER, Counts, Crowd, World
-from interop.realserver import ADMIN, NAMESPACE, RealServer
+from interop.realserver import ADMIN, RealServer
 from support.process import wait_for
 from support.proxy import Proxy
 
@@ -64,6 +66,21 @@ def lead(world, kind, lock, resource, groups, seconds):
     return found
 
 
+def records(server, name):
+    leases = server.request("GET", server.lease_path(), timeout_s=30)["items"]
+    return [lease["spec"] for lease in leases if lease["metadata"]["name"].startswith(f"{name}-")]
+
+
+def wait_until_all_renew(server, name):
+    """Only a leader renews, so each term that was lost has then begun anew."""
+    settled = datetime.now(UTC) + timedelta(seconds=SETTLE_S)
+
+    def is_renewed(record):
+        return record.get("holderIdentity") and datetime.fromisoformat(record["renewTime"]) > settled
+
+    wait_for(lambda: all(map(is_renewed, records(server, name))), "a renewal of each Lease", ALL_LEAD_WITHIN_S, 2)
+
+
 def lead_slowly(world, kind, groups, late_ms, seconds):
     server, name = world.server, f"slow-{kind}-{groups}"
     with Proxy(server.port) as proxy:
@@ -73,9 +90,15 @@ def lead_slowly(world, kind, groups, late_ms, seconds):
             terms, connections = len(crowd.terms()), proxy.next_server
             proxy.late_s[server.port] = late_ms / 1000
             time.sleep(seconds)
-            found = {"lost": len(crowd.terms()) - terms, "connections": proxy.next_server - connections}
-    leases = server.request("GET", f"/apis/coordination.k8s.io/v1/namespaces/{NAMESPACE}/leases", timeout_s=30)["items"]
-    found["unreleased"] = sum(bool(lease["spec"].get("holderIdentity")) for lease in leases if lease["metadata"]["name"].startswith(f"{name}-"))
+            found = {"connections": proxy.next_server - connections}
+
+            proxy.heal()
+            wait_until_all_renew(server, name)
+            found["lost"] = len(crowd.terms()) - terms
+
+            proxy.late_s[server.port] = late_ms / 1000
+            time.sleep(SETTLE_S)
+    found["unreleased"] = sum(bool(record.get("holderIdentity")) for record in records(server, name))
     return found
 
 
