@@ -1,8 +1,9 @@
-/* Closes descriptors, and wakes a thread through an eventfd that does not block. */
+/* Closes descriptors, tells if one is left, and wakes a thread through an eventfd that does not block. */
 #ifndef LEASEHOLD_BASE_FD_H
 #define LEASEHOLD_BASE_FD_H
 
 #include <errno.h>
+#include <stdbool.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -14,6 +15,14 @@ static inline int fd_close(int fd)
         close(fd);
     errno = saved;
     return -1;
+}
+
+/* True if the process cannot open another descriptor. */
+static inline bool fd_none_is_left(void)
+{
+    int fd = eventfd(0, EFD_CLOEXEC);
+    fd_close(fd);
+    return fd < 0 && (errno == EMFILE || errno == ENFILE);
 }
 
 /* Makes an eventfd readable, and keeps errno. Async-signal-safe. */

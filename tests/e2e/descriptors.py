@@ -2,17 +2,19 @@
 import itertools
 import os
 import resource
+import time
 
 from e2e.cli_world import World
 from support.process import wait_for
 from support.proxy import Proxy
 
+LACK_S = 4  # by then the attempts are so rare that each resolves the name again
+
 
 class Descriptors(World):
     def lead(self, host):
-        """The leader has no watch, and so needs one connection."""
+        """The leader needs two connections: one for its watch, and one for its renewals."""
         self.start_dev()
-        self.fault(action="refuse", code=403, verb="watch")
         self.proxy = Proxy(self.dev_server.port)
         self.addCleanup(self.proxy.close)
         self.leader, self.events = self.candidate("g", "a", f"--server=http://{host}:{self.proxy.port}")
@@ -35,12 +37,17 @@ class Descriptors(World):
 
         self.proxy.reset()
         self.await_warning(self.events, "no descriptor is left", "ulimit -n")
+        time.sleep(LACK_S)
 
         used = set(map(int, os.listdir(f"/proc/{self.leader.pid}/fd")))
-        self.limit(next(fd for fd in itertools.count() if fd not in used) + 1)
+        free = (fd for fd in itertools.count() if fd not in used)
+        connections = self.proxy.next_server
+        self.limit(next(free) + 1)
+        wait_for(lambda: self.proxy.next_server > connections, "a connection")
+        self.limit(next(free) + 1)
         self.await_renewals()
 
-    def test_a_leader_renews_without_descriptors_and_reconnects_with_one(self):
+    def test_a_leader_renews_without_descriptors_and_needs_one_for_each_connection(self):
         self.run_out("127.0.0.1")
 
     def test_the_same_if_the_server_has_a_name(self):
