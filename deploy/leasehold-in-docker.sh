@@ -14,4 +14,4 @@ for word; do
     esac
 done
 [ ! -t 0 ] || exec </dev/null # or inject would wait for the keyboard
-exec docker run --rm --interactive --network=none REGISTRY/leasehold:0.1.5 "$@"
+exec docker run --rm --interactive --network=none REGISTRY/leasehold:0.1.6 "$@"
