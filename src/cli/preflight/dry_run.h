@@ -3,7 +3,7 @@
 #define LEASEHOLD_CLI_PREFLIGHT_DRY_RUN_H
 
 #include "cli/doctor/report.h"
-#include "cli/preflight/cluster.h"
+#include "cli/inject/cluster.h"
 #include "inject/inject.h"
 
 /* Sends the workload and the Services of `j`, and adds a finding for each. */

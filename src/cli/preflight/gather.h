@@ -3,7 +3,7 @@
 #define LEASEHOLD_CLI_PREFLIGHT_GATHER_H
 
 #include "cli/doctor/report.h"
-#include "cli/preflight/cluster.h"
+#include "cli/inject/cluster.h"
 #include "cli/preflight/facts.h"
 
 /* `workload` is that of the input. Returns false after adding a failure to the report. Call gather_free() in any case. */

@@ -5,7 +5,7 @@
 #define LEASEHOLD_CLI_PREFLIGHT_POD_H
 
 #include "cli/doctor/report.h"
-#include "cli/preflight/cluster.h"
+#include "cli/inject/cluster.h"
 
 struct pod_check {
     json_t *objects; /* the documents of `preflight`; they are not changed */

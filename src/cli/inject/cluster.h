@@ -1,8 +1,8 @@
 /* Reads and writes the objects of one namespace as trees (inject/tree.h).
  *
  * Here: paths, bodies, pages, and why a request has failed. Not here: what the objects mean. */
-#ifndef LEASEHOLD_CLI_PREFLIGHT_CLUSTER_H
-#define LEASEHOLD_CLI_PREFLIGHT_CLUSTER_H
+#ifndef LEASEHOLD_CLI_INJECT_CLUSTER_H
+#define LEASEHOLD_CLI_INJECT_CLUSTER_H
 
 #include <jansson.h>
 

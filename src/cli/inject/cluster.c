@@ -1,4 +1,4 @@
-#include "cli/preflight/cluster.h"
+#include "cli/inject/cluster.h"
 
 #include <ctype.h>
 #include <stdlib.h>
