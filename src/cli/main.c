@@ -21,6 +21,7 @@
 #include "cli/doctor/doctor.h"
 #include "cli/inject/call.h"
 #include "cli/inject/command.h"
+#include "cli/inject/live.h"
 #include "cli/preflight/command.h"
 #include "cli/run/run.h"
 #include "cli/run/vital_attempt.h"
@@ -46,7 +47,7 @@ static const struct command commands[] = {
       "namespace lease-duration drain-timeout stop-signal check http identity context", "run reports -- ./reports.sh" },
     { "inject", "inject [FILE|-] [--image IMAGE] [OPTIONS] [-- CMD [ARGUMENTS]]",
       "convert a Deployment or StatefulSet to run as one active copy", inject, inject_flags, CANDIDATE, COMMAND_IS_FOR_POD,
-      "image replicas workload container no-sidecar outlive lease-duration",
+      "live image replicas workload container no-sidecar outlive lease-duration",
       "inject app.yaml --image registry.example.com/leasehold:" LEASEHOLD_VERSION_STRING " >reports.yaml" },
     { "preflight", "preflight [FILE|-] [--image IMAGE] [OPTIONS] [-- CMD [ARGUMENTS]]",
       "check a conversion by inject with --live, or print a Pod for that", preflight, preflight_flags, CANDIDATE, COMMAND_IS_FOR_POD,
@@ -161,12 +162,12 @@ static int doctor(struct arguments *a)
 
 static int inject(struct arguments *a)
 {
-    return cli_inject(a, find("run"), find("release"), cli_image);
+    return cli_inject(a, find("run"), find("release"), cli_image, live_print_step);
 }
 
 static int preflight(struct arguments *a)
 {
-    return cli_preflight(a, find("run"), find("release"), cli_image);
+    return cli_inject(a, find("run"), find("release"), cli_image, preflight_check);
 }
 
 static int version(struct arguments *a)
@@ -235,7 +236,7 @@ int main(int argc, char **argv)
 {
     fill_standard_descriptors();
     memcpy(inject_flags, run_flags, FLAGS * sizeof *run_flags);
-    memcpy(preflight_flags, inject_flags, INJECT_FLAGS * sizeof *inject_flags);
+    memcpy(preflight_flags, inject_flags, FLAG_LIVE * sizeof *inject_flags);
     memcpy(doctor_flags, run_flags, FLAGS * sizeof *run_flags);
     /* kubectl finds its plugins by their file names. */
     const char *slash = argc > 0 ? strrchr(argv[0], '/') : NULL, *called = slash ? slash + 1 : argc > 0 ? argv[0] : "";

@@ -37,10 +37,8 @@ static void check_horizontal(struct inject *j, json_t *scaler)
                       kind, name, j->name);
     } else if (size == 1 && !agrees) {
         inject_suggest(j, "--replicas", json_null());
-        inject_refuse(
-            j,
-            "%s %s limits %s to one Pod, so it would remove the standbys: keep one replica and omit --replicas, or remove this autoscaler",
-            kind, name, j->name);
+        inject_refuse(j, "%s %s limits %s to one Pod, so it would remove the standbys: %s, or remove this autoscaler", kind, name, j->name,
+                      inject_one_pod_advice(j));
     } else if (size > 1 && (is_first_step || !agrees)) {
         inject_refuse(j,
                       "%s %s keeps %s at %lld Pods, which works only together with --replicas %lld: until that step, remove this "

@@ -22,6 +22,8 @@ bool inject_plan(const struct inject_request *request, const char *text, size_t 
     if (!inject_find_workload(ret))
         return false;
 
+    ret->original = json_deep_copy(ret->workload);
+    inject_keep_replicas(ret);
     inject_add_cluster(ret);
     inject_read_command(ret);
     inject_check_hazards(ret);
@@ -56,7 +58,7 @@ char *inject_render(struct inject *j, const struct inject_needs *needs)
 void inject_free(struct inject *j)
 {
     json_t *const owned[] = { j->run,     j->refusals, j->warnings, j->steps,   j->commands, j->changes, j->lookup, j->documents,
-                              j->objects, j->services, j->options,  j->command, j->group,    j->patch,   j->inputs };
+                              j->objects, j->services, j->options,  j->command, j->group,    j->patch,   j->inputs, j->original };
     for (size_t i = 0; i < sizeof owned / sizeof(json_t *); i++)
         json_decref(owned[i]);
 }

@@ -26,10 +26,17 @@ struct inject_request {
     json_t *options;   /* of `run`, like {"--slots": "2", "--warm": true}; false removes an option of an earlier pass */
     json_t *command;   /* the words after "--"; empty: the container's */
 
-    /* For `preflight --live`. These change the messages, but never the output. */
-    json_t *cluster;         /* the objects of the namespace, by which the output is also judged; NULL: not known */
-    bool follows_first_step; /* the first step will have replaced the Pods that run now */
-    bool needs_no_patch;     /* no tool has used server-side apply for the workload */
+    /* For --live, where the caller chooses the step and says what follows it. */
+    bool is_live;
+    bool keeps_replicas; /* the input counts as if it had `kept_replicas`, unless it has 0 */
+    int kept_replicas;
+    bool defers_outlive; /* the options of --outlive are for a later step */
+
+    /* Also for --live. These change the messages, but never the output. */
+    json_t *cluster;             /* the objects of the namespace, by which the output is also judged; NULL: not known */
+    const char *cluster_options; /* follow each command of kubectl, like " --context=dev --namespace=shop"; NULL: not known */
+    bool assumes_replicas;       /* `replicas` does not come from the option */
+    bool needs_no_patch;         /* server-side apply has left no field that the first step must remove */
 };
 
 /* What a command line of `run` needs in its Pod. */
@@ -57,6 +64,7 @@ struct inject {
     json_t *inputs;                     /* the documents, and the items of Lists */
     json_t *services;                   /* those that reach only the leader */
     json_t *workload, *pod, *container; /* borrowed from the documents; `pod` is the spec of the template */
+    json_t *original;                   /* a copy of the workload, which stays as it is */
     const char *name;                   /* of the workload */
 
     /* The rest is private. */

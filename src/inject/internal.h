@@ -37,6 +37,8 @@ bool inject_report(json_t *list, const char *format, ...) __attribute__((format(
 #define inject_next(j, ...) inject_report((j)->steps, __VA_ARGS__)
 /* Takes over `value`, for `changes` in inject.h. */
 #define inject_suggest(j, option, value) json_object_set_new((j)->changes, option, value)
+/* Returns the advice to do without standbys. */
+const char *inject_one_pod_advice(const struct inject *j);
 
 /* workload.c */
 bool inject_find_workload(struct inject *j);
@@ -57,6 +59,11 @@ void inject_insert(struct inject *j, json_t *object);
 /* running.c */
 /* Sets `inputs`, and adds to `objects` those of the cluster that the input lacks. */
 void inject_add_cluster(struct inject *j);
+
+/* rollout.c */
+/* Gives the input the number of Pods that the request wants to keep. */
+void inject_keep_replicas(struct inject *j);
+void inject_set_rollout(struct inject *j);
 
 /* autoscalers.c */
 void inject_check_autoscalers(struct inject *j);
@@ -89,6 +96,7 @@ void inject_announce_rollout(struct inject *j);
 
 /* outlive.c */
 bool inject_outlives(const struct inject *j);
+void inject_defer_outlive(json_t *options);
 void inject_complete_outlive(struct inject *j);
 void inject_mount_key(struct inject *j);
 /* Lets the Role, its binding and the account survive an uninstall. `name` is that of the objects that we add. */
@@ -98,7 +106,6 @@ void inject_advise_outlive(struct inject *j, const struct inject_needs *needs);
 void inject_check_network(struct inject *j);                                   /* network.c */
 void inject_allow_kill(struct inject *j);                                      /* capabilities.c */
 void inject_check_hazards(struct inject *j);                                   /* hazards.c */
-void inject_set_rollout(struct inject *j);                                     /* rollout.c */
 void inject_take_probes(struct inject *j);                                     /* probes.c */
 void inject_replace_probes(struct inject *j);                                  /* kubelet.c */
 void inject_set_resources(struct inject *j);                                   /* resources.c */

@@ -24,6 +24,13 @@ static void forget(struct inject *j, const char *option)
         json_object_del(j->options, option);
 }
 
+void inject_defer_outlive(json_t *options)
+{
+    json_object_del(options, "--outlive");
+    json_object_del(options, "--outlive-key-file");
+    json_object_del(options, "--outlive-address");
+}
+
 void inject_complete_outlive(struct inject *j)
 {
     if (json_is_false(tree_get(j->options, "--outlive"))) {
@@ -135,7 +142,10 @@ static void check_object(struct inject *j, const char *kind, const char *name)
 static void add_command(struct inject *j, json_t *command)
 {
     const char *namespace_ = tree_text(j->workload, "metadata.namespace"), *text = tree_text(command, "");
-    json_array_append_new(j->commands, is_plain(namespace_) ? json_sprintf("%s -n %s", text, namespace_) : json_string(text));
+    if (j->request->cluster_options)
+        json_array_append_new(j->commands, json_sprintf("%s%s", text, j->request->cluster_options));
+    else
+        json_array_append_new(j->commands, is_plain(namespace_) ? json_sprintf("%s -n %s", text, namespace_) : json_string(text));
     json_decref(command);
 }
 
@@ -170,7 +180,10 @@ void inject_advise_outlive(struct inject *j, const struct inject_needs *needs)
     if (is_only_pod_replaced || tree_is(j->workload, "spec.strategy.type", "Recreate"))
         inject_warn(j, "this rollout ends the old Pod first, and no worker runs until the objects below exist; a new Lease costs "
                        "a lease duration more. For a running application, give --outlive only in the step with --replicas");
-    inject_next(j, "before you apply the output, run these commands once%s; the error AlreadyExists is harmless:",
-                is_plain(tree_text(j->workload, "metadata.namespace")) ? "" : ", in the namespace of the Pods");
+    if (j->request->is_live)
+        inject_next(j, "the new Pods wait until you have run these commands once; the error AlreadyExists is harmless:");
+    else
+        inject_next(j, "before you apply the output, run these commands once%s; the error AlreadyExists is harmless:",
+                    is_plain(tree_text(j->workload, "metadata.namespace")) ? "" : ", in the namespace of the Pods");
     add_commands(j, needs->locks);
 }

@@ -15,3 +15,8 @@ bool inject_report(json_t *list, const char *format, ...)
         json_array_append_new(list, json_string_nocheck(text)); /* the limit may have cut a character */
     return false;
 }
+
+const char *inject_one_pod_advice(const struct inject *j)
+{
+    return j->request->replicas && !j->request->assumes_replicas ? "keep one replica and omit --replicas" : "keep one replica";
+}

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/append.h"
 #include "base/command_text.h"
 #include "inject/internal.h"
 #include "inject/running.h"
@@ -15,12 +16,22 @@ static json_int_t replicas_of(const struct inject *j)
     return tree_number(j->workload, "spec.replicas", 1);
 }
 
+void inject_keep_replicas(struct inject *j)
+{
+    bool differs = replicas_of(j) != j->request->kept_replicas;
+    if (j->request->keeps_replicas && differs && replicas_of(j) > 0)
+        tree_set(j->workload, "spec.replicas", json_integer(j->request->kept_replicas));
+}
+
 /* Writes the words that name the workload for kubectl. Returns `ret`. */
 static const char *target_of(const struct inject *j, char ret[MESSAGE_MAX])
 {
     ret[0] = '\0';
     command_text_add(ret, tree_is(j->workload, "kind", "Deployment") ? "deployment " : "statefulset ", j->name);
-    command_text_add(ret, " -n ", tree_text(j->workload, "metadata.namespace"));
+    if (j->request->cluster_options)
+        append_text(ret, MESSAGE_MAX, "%s", j->request->cluster_options);
+    else
+        command_text_add(ret, " -n ", tree_text(j->workload, "metadata.namespace"));
     return ret;
 }
 
@@ -61,15 +72,15 @@ static void check_volume(struct inject *j, json_t *volume)
 
     if (is_for_one_node(j, volume))
         inject_refuse(j,
-                      "volume %s is ReadWriteOnce, so standbys on other nodes cannot start: keep one replica and omit --replicas, "
+                      "volume %s is ReadWriteOnce, so standbys on other nodes cannot start: %s, "
                       "or stop the application and copy its data to a new claim with ReadWriteMany (the access modes of an "
                       "existing claim are immutable)",
-                      name);
+                      name, inject_one_pod_advice(j));
     if (is_unknown)
         inject_refuse(j,
                       "claim %s is not in the input, and standbys cannot start if it is ReadWriteOnce: give --shared-volumes if it "
-                      "is ReadWriteMany, or keep one replica and omit --replicas",
-                      claim);
+                      "is ReadWriteMany, or %s",
+                      claim, inject_one_pod_advice(j));
     if (tree_get(volume, "hostPath"))
         inject_warn(j, "volume %s is a hostPath: a leader on another node finds other files there", name);
 }
@@ -101,7 +112,7 @@ static void check_stateful_set(struct inject *j)
 
 static bool may_have_unwrapped_pods(const struct inject *j)
 {
-    return !j->request->follows_first_step && running_may_have_unwrapped_pods(j->workload, j->was_wrapped);
+    return !j->request->is_live && running_may_have_unwrapped_pods(j->workload, j->was_wrapped);
 }
 
 /* Argo CD writes a Service before its workload. If server-side apply then failed, the Service would reach no Pod. */
@@ -131,7 +142,7 @@ static void advise_patch(struct inject *j)
 }
 
 /* Server-side apply cannot remove the rollingUpdate that the server has added as a default, not even with a null. */
-static void keep_replicas(struct inject *j)
+static void recreate_pods(struct inject *j)
 {
     char target[MESSAGE_MAX];
     if (tree_is(j->workload, "kind", "Deployment")) {
@@ -152,7 +163,9 @@ static void keep_replicas(struct inject *j)
                          j->name);
 
     const char *second_step = inject_is_limited_to_one_pod(j) ? "" : ", then inject with --replicas 3 for standbys and rolling updates";
-    inject_next(j, "after applying, wait for `kubectl rollout status %s`%s%s", target_of(j, target), second_step, helm_advice(j));
+    if (!j->request->is_live)
+        inject_next(j, "after applying, wait for `kubectl rollout status %s`%s; this output removes any standbys%s", target_of(j, target),
+                    second_step, helm_advice(j));
 }
 
 /* ---- standbys ---- */
@@ -210,7 +223,7 @@ static void add_standbys(struct inject *j)
 
     if (needs_own_node(j->pod))
         inject_warn(j, "with host ports or anti-affinity, each Pod may need its own node, and the rollout of a Deployment one more");
-    if (!tree_get(j->workload, "metadata.uid"))
+    if (!j->request->is_live && !tree_get(j->workload, "metadata.uid"))
         inject_next(j, "apply the output only if %s is new, or all its Pods are converted: otherwise apply it without --replicas first%s",
                     j->name, helm_advice(j));
 }
@@ -230,7 +243,7 @@ void inject_set_rollout(struct inject *j)
     if (j->request->replicas)
         add_standbys(j);
     else if (!j->was_wrapped)
-        keep_replicas(j);
+        recreate_pods(j);
 
     json_int_t replicas = j->request->replicas ? j->request->replicas : replicas_of(j);
     if (tree_is(j->workload, "kind", "StatefulSet") && replicas > 1)

@@ -18,27 +18,78 @@ bool running_has_ended(json_t *pod)
     return tree_is(pod, "status.phase", "Succeeded") || tree_is(pod, "status.phase", "Failed");
 }
 
+static bool is_live_pod(json_t *object)
+{
+    return tree_is(object, "kind", "Pod") && !running_has_ended(object);
+}
+
 bool running_is_pod_of(json_t *workload, json_t *object)
 {
-    if (!tree_is(object, "kind", "Pod") || running_has_ended(object))
-        return false;
-
-    const char *name = tree_text(workload, "metadata.name");
+    const char *kind = tree_text(workload, "kind"), *name = tree_text(workload, "metadata.name");
     json_t *owners = tree_get(object, "metadata.ownerReferences");
-    if (tree_is(workload, "kind", "StatefulSet"))
-        return tree_is(tree_find(owners, "kind", "StatefulSet"), "name", name);
+    if (!workload || !is_live_pod(object))
+        return false;
+    if (!tree_is(workload, "kind", "Deployment"))
+        return tree_is(tree_find(owners, "kind", kind), "name", name);
 
     char replica_set[MESSAGE_MAX];
     snprintf(replica_set, sizeof replica_set, "%s-%s", name, tree_text(object, "metadata.labels.pod-template-hash"));
     return tree_is(tree_find(owners, "kind", "ReplicaSet"), "name", replica_set);
 }
 
+/* `expression` is one of a selector's matchExpressions. */
+static bool meets(json_t *labels, json_t *expression)
+{
+    json_t *label = json_object_get(labels, tree_text(expression, "key")), *values = tree_get(expression, "values");
+    bool is_negated = tree_is(expression, "operator", "NotIn") || tree_is(expression, "operator", "DoesNotExist");
+    bool is_found = label && (json_array_size(values) == 0 || tree_find(values, "", tree_text(label, "")));
+    return is_found != is_negated;
+}
+
+bool running_selects(json_t *workload, json_t *object)
+{
+    const char *key;
+    json_t *labels = tree_get(object, "metadata.labels"), *wanted;
+    json_object_foreach (tree_get(workload, "spec.selector.matchLabels"), key, wanted) {
+        json_t *label = json_object_get(labels, key);
+        if (!label || !tree_is(label, "", tree_text(wanted, "")))
+            return false;
+    }
+    TREE_EACH (expression, tree_get(workload, "spec.selector.matchExpressions"))
+        if (!meets(labels, expression))
+            return false;
+    return is_live_pod(object);
+}
+
+static bool is_run(json_t *words, size_t at)
+{
+    return tree_is(json_array_get(words, at), "", PROGRAM) && tree_is(json_array_get(words, at + 1), "", "run");
+}
+
+/* A webhook may put its own program first, and move our command into the args. */
+json_t *running_arguments(json_t *object)
+{
+    json_t *words = json_array(), *arguments = json_array();
+    TREE_EACH (container, tree_get(inject_pods_of(object).spec, "containers")) {
+        json_array_extend(words, tree_get(container, "command"));
+        json_array_extend(words, tree_get(container, "args"));
+    }
+
+    size_t at = 0;
+    while (at < json_array_size(words) && !is_run(words, at))
+        at++;
+    for (at += 2; at < json_array_size(words) && !tree_is(json_array_get(words, at), "", "--"); at++)
+        json_array_append(arguments, json_array_get(words, at));
+    json_decref(words);
+    return arguments;
+}
+
 bool running_is_wrapped(json_t *object)
 {
-    TREE_EACH (container, tree_get(inject_pods_of(object).spec, "containers"))
-        if (tree_find(tree_get(container, "command"), "", PROGRAM)) /* a webhook may put its own program first */
-            return true;
-    return false;
+    json_t *arguments = running_arguments(object);
+    bool is_wrapped = json_array_size(arguments) > 0;
+    json_decref(arguments);
+    return is_wrapped;
 }
 
 bool running_has_releaser(json_t *object)

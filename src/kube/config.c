@@ -15,9 +15,9 @@ struct kube_config *kube_config_free(struct kube_config *c)
     if (!c)
         return NULL;
     char *texts[] = {
-        c->source,         c->server,         c->host,     c->path_prefix, c->tls_server_name, c->token,   c->token_file,
-        c->namespace_name, c->key_passphrase, c->username, c->password,    c->impersonation,   c->ca_file, c->client_certificate_file,
-        c->client_key_file
+        c->source,          c->server,         c->host,     c->path_prefix, c->tls_server_name, c->token,   c->token_file,
+        c->namespace_name,  c->key_passphrase, c->username, c->password,    c->impersonation,   c->ca_file, c->client_certificate_file,
+        c->client_key_file, c->context
     };
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
         kube_text_free(texts[i]);
@@ -101,8 +101,10 @@ static int load_files(struct kube_config *c, const struct kube_files *files, con
     c->source = k.context ? kube_text_new("%scontext \"%.*s\" of %s", server, KUBE_SHOW(k.context), files->all)
                           : kube_text_new("%s%s", server, files->all);
     c->login = kube_login_new(files, &choice, &k);
-    error = c->source && c->login ? finish(c, files->paths[k.cluster_source], files->paths[k.user_source], &k, options, message)
-                                  : kube_fail_memory(message);
+    c->context = k.context ? strdup(k.context) : NULL;
+    bool has_memory = c->source && c->login && (c->context || !k.context);
+    error = has_memory ? finish(c, files->paths[k.cluster_source], files->paths[k.user_source], &k, options, message)
+                       : kube_fail_memory(message);
     bool sends_its_token = c->token && !c->token_file && !kube_given(options->overrides.token);
     if (!sends_its_token)
         c->login = kube_login_free(c->login);

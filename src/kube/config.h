@@ -56,6 +56,7 @@ enum kube_plugins {
  * loading, so any thread may read it. */
 struct kube_config {
     char *source;          /* its name in error messages: "context dev of /home/u/.kube/config"; never NULL */
+    char *context;         /* its name in the kubeconfig */
     char *server;          /* "https://host:6443/prefix": scheme, host, port, prefix; never NULL */
     bool tls;              /* https */
     char *host;            /* name or address, IPv6 without brackets; never NULL */

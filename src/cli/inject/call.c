@@ -75,7 +75,8 @@ static bool read_run_options(const struct arguments *a, json_t *options)
             return false;
     if (tree_get(options, "--outlive") && options_number(a->given, SETTING_OUTLIVE) == 0)
         json_object_set_new(options, "--outlive", json_false());
-    if (a->verbose && !a->values[FLAG_LIVE])
+    bool shows_findings = a->values[FLAG_LIVE] && strcmp(command_name, "preflight") == 0;
+    if (a->verbose && !shows_findings)
         json_object_set_new(options, a->verbose > 1 ? "-vv" : "-v", json_true());
     return pass_on(options, "output", a->json ? "json" : NULL, false) && pass_on(options, "config", a->config, false);
 }

@@ -19,6 +19,11 @@ struct cluster_target cluster_target_of(json_t *object)
                                     .name = tree_text(object, "metadata.name") };
 }
 
+bool cluster_is_in_namespace(const struct cluster_client *c, json_t *object)
+{
+    return tree_is(object, "metadata.namespace", "") || tree_is(object, "metadata.namespace", c->namespace_);
+}
+
 /* ---- paths ---- */
 
 /* "Pod" becomes "pods", and "NetworkPolicy" becomes "networkpolicies". */

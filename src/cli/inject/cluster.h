@@ -12,7 +12,8 @@
 struct cluster_client {
     struct api *api;
     const char *namespace_;
-    int64_t timeout_ns; /* of each request */
+    int64_t timeout_ns;        /* of each request */
+    char options[MESSAGE_MAX]; /* choose the same context and namespace in a command of kubectl or Leasehold; a blank precedes each */
 };
 
 /* What a request is about. Fields that are NULL are left out. */
@@ -35,6 +36,9 @@ struct cluster_answer {
 
 /* Returns the target that names this object. It points into `object`. */
 struct cluster_target cluster_target_of(json_t *object);
+
+/* True unless the object names another namespace. */
+bool cluster_is_in_namespace(const struct cluster_client *c, json_t *object);
 
 /* Sends one request. `body` may be NULL, and may have verbatim scalars. The method PATCH is a merge patch, whose body must not have any.
  * Returns the object of a successful answer, or a log as a string. The caller frees it. Returns NULL after a failure. */

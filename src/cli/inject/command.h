@@ -1,13 +1,17 @@
-/* `leasehold inject`, and `preflight` without --live: they print manifests. Not here: how these are made (src/inject). */
+/* `leasehold inject` and `preflight`. Without --live, they print manifests. Not here: how these are made (src/inject). */
 #ifndef LEASEHOLD_CLI_INJECT_COMMAND_H
 #define LEASEHOLD_CLI_INJECT_COMMAND_H
 
-#include "cli/options/command.h"
+#include "cli/inject/call.h"
 
 /* The options of `run`, which main() fills in, and then its own. */
 extern struct setting inject_flags[];
 
+/* Does the work of --live, and returns the exit code. `input` is converted without knowledge of the cluster, and may have refusals. */
+typedef int live_function(const struct call *call, const struct inject *input);
+
 /* `run` and `release` are the commands that the Pod executes. `default_image` is "" if there is none. Returns the exit code. */
-int cli_inject(struct arguments *a, const struct command *run, const struct command *release, const char *default_image);
+int cli_inject(struct arguments *a, const struct command *run, const struct command *release, const char *default_image,
+               live_function *live);
 
 #endif

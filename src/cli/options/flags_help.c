@@ -29,7 +29,7 @@ const char *flags_objection_for_pod(const char *name)
     } objections[] = {
         { "namespace", "the lock is in the namespace of the Pods; give the namespace to kubectl or Helm" },
         { "kubeconfig context cluster user as as-uid as-group as-user-extra",
-          "inject contacts no server, and the Pods use their service account; give it to kubectl or Helm" },
+          "inject contacts no server without --live, and the Pods use their service account; give it to kubectl or Helm" },
         { "config", "the Role and the releaser depend on the settings in that file; give them as options" },
         { "identity local-lock revision", "each Pod gets its own; omit it" },
         { "in-application", "inject sets it as a variable; omit it" },

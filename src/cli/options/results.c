@@ -50,6 +50,7 @@ const struct result results_statuses[] = {
     { "1", "transfer", "an error, the time of --timeout is over, or the named candidate has not taken over" },
     { "1", "doctor", "a check has failed" },
     { "1", "inject preflight", "the input cannot be read, or the workload cannot be converted safely; no manifests are printed" },
+    { "1", "inject", "with --live: no step is known to be safe, or the cluster cannot be read; no manifests are printed" },
     { "1", "preflight", "with --live: a check has failed" },
     { "2", NULL, "the command line or a setting is wrong" },
     { "3", "status resign transfer", "the group has no leader" },

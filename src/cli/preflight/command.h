@@ -2,12 +2,12 @@
 #ifndef LEASEHOLD_CLI_PREFLIGHT_COMMAND_H
 #define LEASEHOLD_CLI_PREFLIGHT_COMMAND_H
 
-#include "cli/options/command.h"
+#include "cli/inject/call.h"
 
-/* The options of `inject`, which main() fills in, and then --live. */
+/* The options of `inject`, which main() fills in, but with another help for --live. */
 extern struct setting preflight_flags[];
 
-/* Takes the same as cli_inject(). Returns the exit code. */
-int cli_preflight(struct arguments *a, const struct command *run, const struct command *release, const char *default_image);
+/* A live_function of cli/inject/command.h. */
+int preflight_check(const struct call *call, const struct inject *input);
 
 #endif

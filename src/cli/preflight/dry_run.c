@@ -45,6 +45,6 @@ void dry_run_step(const struct cluster_client *c, const struct inject *j, struct
 {
     try_object(c, j->workload, report);
     TREE_EACH (service, j->services)
-        if (tree_is(service, "metadata.namespace", "") || tree_is(service, "metadata.namespace", c->namespace_))
+        if (cluster_is_in_namespace(c, service))
             try_object(c, service, report);
 }

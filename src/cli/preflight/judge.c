@@ -17,17 +17,6 @@ static bool begins_with(const char *text, const char *prefix)
 
 /* ---- the workload ---- */
 
-enum stage judge_stage(const struct facts *f)
-{
-    bool is_wrapped = running_is_wrapped(f->workload);
-    if (running_may_have_unwrapped_pods(f->workload, is_wrapped))
-        return STAGE_UNCONVERTED;
-    TREE_EACH (pod, f->objects)
-        if (running_is_pod_of(f->workload, pod) && !running_is_wrapped(pod))
-            return STAGE_UNCONVERTED;
-    return is_wrapped ? STAGE_CONVERTED : STAGE_IDLE;
-}
-
 static bool has_mark(json_t *workload, const char *key)
 {
     return json_object_get(tree_get(workload, "metadata.labels"), key) || tree_annotation(workload, key)[0];
@@ -74,22 +63,16 @@ void judge_step(struct doctor_report *r, const char *what, const struct inject *
         add_sentence(r, DOCTOR_WARN, what, tree_text(warning, ""));
 }
 
-void judge_replacement(struct doctor_report *r, const struct facts *f, const struct inject *j)
+void judge_safety(struct doctor_report *r, const struct step_facts *f, const struct step *s)
 {
-    bool is_set = tree_is(j->workload, "kind", "StatefulSet");
-    bool rolls = is_set ? tree_number(j->workload, "spec.replicas", 1) > 1 : !tree_is(j->workload, "spec.strategy.type", "Recreate");
-    int running = (int)tree_number(f->workload, "spec.replicas", 1);
-
-    if (rolls) { /* `inject` keeps the strategy and the replicas of a converted input */
-        doctor_find(
-            r, DOCTOR_FAIL, "conversion",
-            "the input is the output of the second step, but %s may still have unconverted Pods, which would work beside the leader",
-            j->name);
-        doctor_advise(r, "do the first step with the unconverted manifest, and wait for `kubectl rollout status`");
-    } else if (is_set && running > 1) {
-        doctor_find(r, DOCTOR_FAIL, "conversion",
-                    "StatefulSet %s has %d replicas in the cluster, so unconverted Pods would work beside the leader", j->name, running);
-        doctor_advise(r, "scale it to 1 first");
+    if (s->safety != STEP_SAFE) {
+        doctor_find(r, s->safety == STEP_UNSAFE ? DOCTOR_FAIL : DOCTOR_WARN, "conversion", "%s", s->cause);
+        doctor_advise(r, "%s", s->remedy);
+    }
+    if (!f->workload && s->safety != STEP_UNSAFE) {
+        doctor_find(r, DOCTOR_WARN, "new", "namespace %s has no %s %s, so it is checked as a new application", f->namespace_,
+                    tree_text(f->input->workload, "kind"), f->input->name);
+        doctor_advise(r, "if it runs already, correct -n, --context or its name");
     }
 }
 

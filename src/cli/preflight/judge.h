@@ -3,16 +3,8 @@
 #define LEASEHOLD_CLI_PREFLIGHT_JUDGE_H
 
 #include "cli/doctor/report.h"
+#include "cli/inject/step.h"
 #include "cli/preflight/facts.h"
-#include "inject/inject.h"
-
-enum stage {
-    STAGE_IDLE,        /* the workload is new, or is unconverted and has no Pod */
-    STAGE_UNCONVERTED, /* it may have unconverted Pods, so the first step is next */
-    STAGE_CONVERTED,
-};
-
-enum stage judge_stage(const struct facts *f);
 
 /* Returns the page of the manual if Helm, Flux or Argo CD applies the workload, or else NULL. */
 const char *judge_page_of_tool(const struct facts *f, const struct inject *j);
@@ -23,8 +15,8 @@ bool judge_has_new_account(const struct inject *j);
 /* Reports the refusals of a step with this grade, and its warnings. Leaves out what the report has already. */
 void judge_step(struct doctor_report *r, const char *what, const struct inject *j, enum doctor_grade grade);
 
-/* Fails if the first step `j`, which `inject` accepts, would start a leader beside the unconverted Pods of the cluster. */
-void judge_replacement(struct doctor_report *r, const struct facts *f, const struct inject *j);
+/* Fails if the step is unsafe. Warns if it is unproven, or if the workload is missing. */
+void judge_safety(struct doctor_report *r, const struct step_facts *f, const struct step *s);
 
 /* Judges what `inject` cannot see: accounts, running Pods, the program's options, and the server. `j` is the next step. */
 void judge_setup(struct doctor_report *r, const struct facts *f, const struct inject *j);

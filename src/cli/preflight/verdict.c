@@ -15,7 +15,7 @@ static void print_option(const char *name, const char *value)
 
 static void print_options_of_inject(const struct arguments *a)
 {
-    for (size_t i = 0; i < INJECT_FLAGS; i++) {
+    for (size_t i = 0; i < FLAG_LIVE; i++) {
         const struct setting *flag = &a->command->flags[i];
         if (a->values[i] && !flag->placeholder)
             printf(" --%s", flag->name);
@@ -28,20 +28,23 @@ static void print_options_of_inject(const struct arguments *a)
     print_option("output", a->json ? "json" : NULL);
 }
 
+/* `inject --live` would refuse a step that is not proven. */
 static void print_command(const struct arguments *a, const struct verdict *v)
 {
-    printf("  %s inject", program_name);
+    bool is_live = v->step.safety == STEP_SAFE;
+    int replicas = is_live ? v->replicas : v->step.replicas;
+
+    printf("  %s inject%s", program_name, is_live ? " --live" : "");
     messages_print_word(stdout, " ", a->operands[0]);
     print_options_of_inject(a);
-    if (v->replicas)
-        printf(" --replicas=%d", v->replicas);
+    if (replicas)
+        printf(" --replicas=%d", replicas);
+    text_put(stdout, is_live ? v->cluster_options : "");
     for (int i = 0; i < a->rest_count; i++)
         messages_print_word(stdout, i == 0 ? " -- " : " ", a->rest[i]);
 
     printf(" | kubectl");
-    for (size_t i = 0; i < SETTINGS; i++)
-        if (call_chooses_cluster(i))
-            print_option(settings_table[i].name, v->cluster->values[i].text);
+    text_put(stdout, v->cluster_options);
     printf(" apply -f -\n");
 }
 
@@ -58,8 +61,11 @@ void verdict_print(const struct call *call, const struct verdict *v)
     snprintf(f.finding, sizeof f.finding, "%s can be converted%s", v->name,
              v->lacks_cluster_bindings ? " (unchecked: ClusterRoleBindings of the account default)" : "");
     doctor_print_finding(&f);
-    if (v->replicas)
-        printf("Next is the second step, with --replicas %d:", v->replicas);
+    bool is_repeated = !v->page && v->step.safety == STEP_SAFE && v->replicas && !v->step.replicas;
+    if (is_repeated)
+        printf("Run the command below twice: --replicas takes effect only the second time.\n");
+    if (v->step.replicas)
+        printf("Next is the second step, with --replicas %d:", v->step.replicas);
     else
         printf("Next is the first step, without --replicas:");
 

@@ -3,14 +3,16 @@
 #define LEASEHOLD_CLI_PREFLIGHT_VERDICT_H
 
 #include "cli/inject/call.h"
+#include "cli/inject/step.h"
 
 struct verdict {
     const char *name; /* of the workload */
     bool has_failed;
     bool lacks_cluster_bindings;
-    int replicas;                     /* of the next step; 0: that is the first step */
-    const char *page;                 /* of the manual, which has the next step; NULL: print its command */
-    const leasehold_options *cluster; /* the settings that have chosen the cluster */
+    struct step step;            /* the next one */
+    int replicas;                /* for --replicas of its command; 0: omit it */
+    const char *page;            /* of the manual, which has the next step; NULL: print its command */
+    const char *cluster_options; /* as in struct cluster_client */
 };
 
 void verdict_print(const struct call *call, const struct verdict *v);

@@ -11,11 +11,6 @@
 #include "base/append.h"
 #include "cli/preflight/judge.h"
 
-#define WRAPPED "'containers': [{'command': ['/.leasehold/bin/leasehold']}]"
-#define RUNNING(spec, pod, status)                                                                                                         \
-    "{'kind': 'Deployment', 'metadata': {'name': 'app', 'uid': '1', 'generation': 2}, 'spec': {" spec "'template': {'spec': {" pod         \
-    "}}}, 'status': {" status "}}"
-#define RECREATE "'strategy': {'type': 'Recreate'}, "
 #define POD(owner, spec)                                                                                                                   \
     "{'kind': 'Pod', 'metadata': {'labels': {'pod-template-hash': 'h'}, 'ownerReferences': [{'kind': 'ReplicaSet', 'name': '" owner        \
     "-h'}]}, 'spec': {" spec "}}"
@@ -108,29 +103,6 @@ static void check(struct example e)
     json_decref(f.unchecked);
 }
 
-static enum stage stage_of(const char *workload, const char *pods)
-{
-    struct facts f = { .workload = workload ? parse("", workload, "") : NULL, .objects = parse("[", pods, "]") };
-    enum stage stage = judge_stage(&f);
-    json_decref(f.workload);
-    json_decref(f.objects);
-    return stage;
-}
-
-static void the_first_step_is_next_while_a_pod_may_be_unconverted(void **state)
-{
-    (void)state;
-    assert_int_equal(stage_of(NULL, ""), STAGE_IDLE);
-    assert_int_equal(stage_of(RUNNING("", "", ""), ""), STAGE_UNCONVERTED);
-    assert_int_equal(stage_of(RUNNING("'replicas': 0, ", "", ""), POD("other", "")), STAGE_IDLE);
-    assert_int_equal(stage_of(RUNNING("'replicas': 0, ", "", ""), POD("app", "")), STAGE_UNCONVERTED);
-    assert_int_equal(stage_of(RUNNING(RECREATE, WRAPPED, "'observedGeneration': 1, 'updatedReplicas': 1"), ""), STAGE_UNCONVERTED);
-    assert_int_equal(stage_of(RUNNING(RECREATE, WRAPPED, "'observedGeneration': 2"), ""), STAGE_UNCONVERTED);
-    assert_int_equal(stage_of(RUNNING(RECREATE, WRAPPED, "'observedGeneration': 2, 'updatedReplicas': 1"), ""), STAGE_CONVERTED);
-    assert_int_equal(stage_of(RUNNING("", WRAPPED, ""), POD("app", WRAPPED)), STAGE_CONVERTED);
-    assert_int_equal(stage_of(RUNNING("", WRAPPED, ""), POD("app", WRAPPED) "," POD("app", "")), STAGE_UNCONVERTED);
-}
-
 static void a_limit_range_judges_the_offline_output(void **state)
 {
     (void)state;
@@ -202,7 +174,6 @@ static void the_check_does_not_recommend_itself(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_first_step_is_next_while_a_pod_may_be_unconverted),
         cmocka_unit_test(a_limit_range_judges_the_offline_output),
         cmocka_unit_test(only_what_the_pods_lose_of_default_counts),
         cmocka_unit_test(a_proxy_or_gate_is_named_once),

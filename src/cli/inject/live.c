@@ -1,0 +1,151 @@
+#include "cli/inject/live.h"
+
+#include <stdlib.h>
+
+#include "cli/inject/scope.h"
+#include "cli/inject/messages.h"
+#include "cli/inject/step.h"
+#include "cli/output/log.h"
+#include "inject/stream.h"
+#include "inject/tree.h"
+
+enum { FORBIDDEN = 403, NOT_FOUND = 404 };
+
+/* ---- reading: each function returns false after printing an error ---- */
+
+static bool fail(const struct cluster_client *c, const char *kind, const struct cluster_answer *answer)
+{
+    if (answer->status == FORBIDDEN)
+        cli_log("inject", "cannot read the %s: %s: ask for that permission, or omit --live", kind, answer->message);
+    else
+        cli_log("inject", "cannot read the %s: %s: check the connection and your login with `kubectl%s get pods`", kind, answer->message,
+                c->options);
+    return false;
+}
+
+/* Sets *ret to the cluster's copy of the object, or to NULL if there is none. */
+static bool read_object(const struct cluster_client *c, json_t *manifest, json_t **ret)
+{
+    struct cluster_answer answer;
+    *ret = cluster_request(c, "GET", cluster_target_of(manifest), NULL, &answer);
+    return *ret || answer.status == NOT_FOUND || fail(c, tree_text(manifest, "kind"), &answer);
+}
+
+static bool read_pods(const struct cluster_client *c, json_t **ret)
+{
+    struct cluster_answer answer;
+    *ret = cluster_list(c, (struct cluster_target){ .version = "v1", .kind = "Pod" }, &answer);
+    return *ret || answer.status == FORBIDDEN || fail(c, "Pods", &answer);
+}
+
+/* ---- the output ---- */
+
+/* The server rejects an update with another object's uid. So the step cannot reach a namespace or cluster that we have not read. */
+static void copy_uid(json_t *manifest, json_t *running)
+{
+    if (tree_get(running, "metadata.uid"))
+        tree_set(manifest, "metadata.uid", json_incref(tree_get(running, "metadata.uid")));
+}
+
+static bool copy_uids_of_services(const struct cluster_client *c, const struct inject *j)
+{
+    TREE_EACH (service, j->services) {
+        json_t *running = NULL;
+        if (cluster_is_in_namespace(c, service) && !read_object(c, service, &running))
+            return false;
+        copy_uid(service, running);
+        json_decref(running);
+    }
+    return true;
+}
+
+static void announce(const struct cluster_client *c, const struct step_facts *f, const struct step *s)
+{
+    char advice[2 * MESSAGE_MAX], command[MESSAGE_MAX];
+    const struct kube_config *config = api_config(c->api);
+    if (s->replicas)
+        snprintf(advice, sizeof advice, "no need to run this command again");
+    else
+        snprintf(advice, sizeof advice, "%srun this command again%s after `%s`", f->replicas ? "" : "for standbys, ",
+                 f->replicas ? "" : " with --replicas 3", step_kubectl(f, "rollout status", command));
+
+    cli_log("inject", "%s%s, namespace %s: %s step for %s %s; %s", config->context ? "context " : "",
+            config->context ? config->context : config->source, c->namespace_, s->replicas ? "second" : "first",
+            tree_text(f->input->workload, "kind"), f->input->name, advice);
+}
+
+static int print_manifests(const struct inject *j)
+{
+    char *text = stream_write(j->documents);
+    if (!text) {
+        cli_log("inject", "out of memory");
+        return EXIT_FAILED;
+    }
+    fputs(text, stdout);
+    free(text);
+    return EXIT_OK;
+}
+
+static int print_step(const struct call *call, const struct cluster_client *c, const struct step_facts *f)
+{
+    struct step step;
+    step_decide(f, &step);
+    if (step.safety != STEP_SAFE) {
+        cli_log("inject", "%s: %s", step.cause, step.remedy);
+        return EXIT_FAILED;
+    }
+
+    /* If the input forbids the standbys, the user must learn that before the first step restarts the worker. */
+    struct conversion made;
+    struct inject_request request = step_request(f, &step, call->request);
+    bool forbids_standbys = f->replicas && json_array_size(f->input->refusals) > 0;
+    if (forbids_standbys)
+        request = step_request(f, &(struct step){ .replicas = f->replicas }, call->request);
+    conversion_make(call, &request, &made);
+
+    int code = EXIT_FAILED;
+    if (made.code != EXIT_OK) {
+        messages_print_failure(call->arguments, &made);
+        if (json_array_size(f->input->refusals) == 0)
+            cli_log("inject", "the cluster needs the %s step, which these reasons concern; if you know better, omit --live",
+                    step.replicas ? "second" : "first");
+    } else if (copy_uids_of_services(c, &made.result)) {
+        copy_uid(made.result.workload, f->workload);
+        announce(c, f, &step);
+        messages_print_notes(call->arguments, &made.result);
+        code = print_manifests(&made.result);
+    }
+    conversion_free(&made);
+    return code;
+}
+
+/* ---- the command ---- */
+
+static int ask_cluster(const struct call *call, const struct inject *input, const struct scope *scope)
+{
+    const struct cluster_client *c = &scope->client;
+    struct step_facts f = { .input = input,
+                            .replicas = call->request.replicas,
+                            .namespace_ = c->namespace_,
+                            .names_namespace = scope->names_namespace,
+                            .cluster_options = c->options };
+
+    bool is_read = read_object(c, input->workload, &f.workload) && read_pods(c, &f.pods);
+    int code = is_read ? print_step(call, c, &f) : EXIT_FAILED;
+    json_decref(f.workload);
+    json_decref(f.pods);
+    return code;
+}
+
+int live_print_step(const struct call *call, const struct inject *input)
+{
+    struct scope scope;
+    char message[MESSAGE_MAX];
+    int code = scope_open(call->arguments, input->workload, &scope, message);
+    if (code == EXIT_OK)
+        code = ask_cluster(call, input, &scope);
+    else if (code == EXIT_FAILED)
+        cli_log("inject", "%s", message);
+    scope_close(&scope);
+    return code;
+}

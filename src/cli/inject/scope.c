@@ -1,0 +1,64 @@
+#include "cli/inject/scope.h"
+
+#include <string.h>
+
+#include "base/command_text.h"
+#include "base/time.h"
+#include "cli/daemon/events_log.h"
+#include "cli/inject/call.h"
+#include "cli/output/log.h"
+#include "inject/tree.h"
+
+enum { TIMEOUT_S = 35 }; /* a webhook may take 30 s */
+
+/* The options of the call are for a Pod, so the variables and files of this machine have not been read. Returns false after printing an
+ * error. */
+static bool read_settings(const struct arguments *a, struct arguments *ret)
+{
+    static struct command client = { .settings = SETTING_FOR_SERVER };
+    int code;
+    client.name = a->command->name;
+    if (!flags_parse(&client, run_flags, false, 1, a->words, ret, &code))
+        return false;
+
+    events_log(ret);
+    for (size_t i = 0; i < SETTINGS; i++) {
+        const char *value = call_chooses_cluster(i) ? a->given->values[i].text : NULL;
+        if (value && leasehold_options_set(ret->options, settings_table[i].name, value) < 0) {
+            cli_log(client.name, "%s", leasehold_options_error(ret->options));
+            return false;
+        }
+    }
+    return true;
+}
+
+int scope_open(const struct arguments *a, json_t *workload, struct scope *ret, char message[MESSAGE_MAX])
+{
+    const char *named = a->given->values[SETTING_NAMESPACE].text, *own = tree_text(workload, "metadata.namespace");
+    *ret = (struct scope){ .names_namespace = (named && named[0]) || own[0] };
+    if (named && own[0] && strcmp(named, own) != 0) {
+        cli_log(a->command->name, "the input puts %s into the namespace %s, but -n names %s: omit -n, or change the input",
+                tree_text(workload, "metadata.name"), own, named);
+        return EXIT_USAGE;
+    }
+    if (!read_settings(a, &ret->settings))
+        return EXIT_USAGE;
+
+    struct cluster_client *c = &ret->client;
+    struct patience patience = patience_begin(TIMEOUT_S * NS_PER_S, false);
+    if (api_open(&ret->settings, &patience, &c->api, message) != 0)
+        return EXIT_FAILED;
+
+    c->namespace_ = own[0] ? own : api_namespace(c->api);
+    c->timeout_ns = patience.timeout_ns;
+    command_text_add(c->options, " --kubeconfig=", ret->settings.options->values[SETTING_KUBECONFIG].text);
+    command_text_add(c->options, " --context=", api_config(c->api)->context);
+    command_text_add(c->options, " --namespace=", c->namespace_);
+    return EXIT_OK;
+}
+
+void scope_close(struct scope *s)
+{
+    api_close(s->client.api);
+    flags_free(&s->settings);
+}

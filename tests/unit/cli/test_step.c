@@ -1,0 +1,316 @@
+/* The step that `inject --live` chooses, from manifests and a cluster that are written as YAML. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/append.h"
+#include "cli/inject/step.h"
+#include "inject/stream.h"
+#include "inject/tree.h"
+
+#define PLAIN "containers: [{name: app, image: app, command: [work]}]"
+#define RUNS(words) "containers: [{name: app, image: app, command: [/.leasehold/bin/leasehold, run, " words ", --, work]}]"
+#define LOCKED RUNS("app")
+#define BY_LABEL "selector: {matchLabels: {app: app}}"
+#define RECREATE "strategy: {type: Recreate}, "
+
+#define WORKLOAD(kind, name, spec, pod, status)                                                                                            \
+    "{apiVersion: apps/v1, kind: " kind ", metadata: {name: " name ", uid: u, generation: 2}, status: {" status "}, spec: {" spec          \
+    ", template: {metadata: {labels: {app: app}}, spec: {" pod "}}}}"
+#define ROLLED_OUT "observedGeneration: 2, updatedReplicas: 1"
+#define DEPLOYMENT(spec, pod) WORKLOAD("Deployment", "app", spec BY_LABEL, pod, ROLLED_OUT)
+#define SET(spec, pod) WORKLOAD("StatefulSet", "app", spec BY_LABEL, pod, ROLLED_OUT)
+
+#define POD_OF(owners, pod, phase)                                                                                                         \
+    "{kind: Pod, metadata: {name: p, labels: {app: app, pod-template-hash: h}, ownerReferences: [" owners "]}, spec: {" pod                \
+    "}, status: {phase: " phase "}}"
+#define OURS "{kind: ReplicaSet, name: app-h}, {kind: StatefulSet, name: app}"
+#define POD(pod) POD_OF(OURS, pod, "Running")
+
+struct example {
+    const char *input; /* NULL: an unconverted Deployment with one replica */
+    const char *option, *value;
+    int replicas;
+    const char *workload, *pods; /* of the cluster */
+    bool hides_pods, lacks_namespace;
+};
+
+static json_t *parse(const char *before, const char *text, const char *after)
+{
+    char yaml[4096] = "", message[MESSAGE_MAX];
+    append_text(yaml, sizeof yaml, "%s%s%s", before, text ? text : "", after);
+    json_t *documents = stream_read(yaml, strlen(yaml), message);
+    assert_non_null(documents);
+    json_t *value = json_incref(tree_get(json_array_get(documents, 0), "value"));
+    json_decref(documents);
+    return value;
+}
+
+static void convert(const char *input, const struct inject_request *request, struct inject *ret)
+{
+    json_t *names = json_pack("[s]", "app");
+    const struct inject_needs needs = { .groups = names, .locks = names };
+    assert_true(inject_plan(request, input, strlen(input), ret));
+    free(inject_render(ret, &needs));
+    json_decref(names);
+}
+
+/* Writes a text like "first Recreate 1", from the step and its output. */
+static void describe(const char *input, const struct step_facts *f, const struct step *s, char ret[MESSAGE_MAX])
+{
+    struct inject j;
+    struct inject_request request = step_request(f, s, *f->input->request);
+    convert(input, &request, &j);
+    append_text(ret, MESSAGE_MAX, "%s", s->replicas ? "second" : "first");
+    if (tree_get(j.workload, "spec.strategy"))
+        append_text(ret, MESSAGE_MAX, " %s", tree_text(j.workload, "spec.strategy.type"));
+    if (tree_get(j.workload, "spec.replicas"))
+        append_text(ret, MESSAGE_MAX, " %d", (int)tree_number(j.workload, "spec.replicas", 0));
+    if (tree_get(j.options, "--outlive"))
+        append_text(ret, MESSAGE_MAX, " outlive");
+    TREE_EACH (refusal, j.refusals)
+        append_text(ret, MESSAGE_MAX, ", but %s", tree_text(refusal, ""));
+    inject_free(&j);
+}
+
+static void decide(struct example e, char ret[MESSAGE_MAX])
+{
+    struct inject input;
+    struct step step;
+    const char *text = e.input ? e.input : DEPLOYMENT("replicas: 1, ", PLAIN);
+    struct inject_request request = { .image = "leasehold", .workload = "app", .replicas = e.replicas, .is_live = true };
+    request.options = e.option ? json_pack("{ss}", e.option, e.value) : json_object();
+    convert(text, &request, &input);
+
+    struct step_facts f = { .input = &input,
+                            .replicas = e.replicas,
+                            .namespace_ = "shop",
+                            .names_namespace = !e.lacks_namespace,
+                            .cluster_options = " --context=c --namespace=shop",
+                            .workload = parse("value: ", e.workload, ""),
+                            .pods = e.hides_pods ? NULL : parse("value: [", e.pods, "]") };
+    step_decide(&f, &step);
+    ret[0] = '\0';
+    if (step.safety == STEP_SAFE)
+        describe(text, &f, &step, ret);
+    else
+        append_text(ret, MESSAGE_MAX, "%s: %s: %s", step.safety == STEP_UNSAFE ? "unsafe" : "unproven", step.cause, step.remedy);
+
+    json_decref(f.workload);
+    json_decref(f.pods);
+    inject_free(&input);
+    json_decref(request.options);
+}
+
+/* A safe step must match as a whole, a refusal only in its beginning. */
+static void expect(int line, const char *wanted, struct example e)
+{
+    char found[MESSAGE_MAX];
+    decide(e, found);
+    bool is_refusal = strchr(wanted, ':');
+    if (strncmp(found, wanted, is_refusal ? strlen(wanted) : sizeof found) != 0)
+        fail_msg("line %d: wanted `%s`, found `%s`", line, wanted, found);
+}
+
+#define EXPECT(wanted, ...) expect(__LINE__, wanted, (struct example){ __VA_ARGS__ })
+#define FIRST "first Recreate 1"
+#define SECOND "second RollingUpdate 3"
+
+static void the_second_step_needs_proof(void **state)
+{
+    (void)state;
+    static const char first[] = DEPLOYMENT(RECREATE, LOCKED);
+    EXPECT(FIRST, .replicas = 3);
+    EXPECT(FIRST, .replicas = 3, .workload = DEPLOYMENT("", PLAIN), .pods = POD(PLAIN));
+    EXPECT(FIRST, .replicas = 3, .workload = DEPLOYMENT("", PLAIN), .pods = POD(LOCKED));
+    EXPECT(FIRST, .replicas = 3, .workload = DEPLOYMENT("replicas: 0, ", PLAIN));
+    EXPECT(FIRST, .replicas = 3, .workload = first, .pods = POD(LOCKED) "," POD(PLAIN));
+    EXPECT(FIRST, .replicas = 3, .workload = first, .pods = POD(RUNS("other")));
+    EXPECT(FIRST, .replicas = 3, .workload = WORKLOAD("Deployment", "app", RECREATE BY_LABEL, LOCKED, "observedGeneration: 2"));
+    EXPECT(FIRST, .replicas = 3,
+           .workload = WORKLOAD("Deployment", "app", RECREATE BY_LABEL, LOCKED, "observedGeneration: 1, updatedReplicas: 1"));
+
+    EXPECT(SECOND, .replicas = 3, .workload = first, .pods = POD(LOCKED));
+    EXPECT(SECOND, .replicas = 3, .workload = first, .pods = POD(LOCKED) "," POD_OF(OURS, PLAIN, "Failed"));
+    EXPECT(SECOND, .replicas = 3, .workload = first, .pods = POD_OF("{kind: ReplicaSet, name: other-h}", PLAIN, "Running"));
+    EXPECT(SECOND, .replicas = 3, .workload = first,
+           .pods = POD("containers: [{command: [vault-env], args: [/.leasehold/bin/leasehold, run, app, --, work]}]"));
+}
+
+static void a_stateful_set_has_one_pod_until_the_proof(void **state)
+{
+    (void)state;
+    static const char input[] = SET("replicas: 1, ", PLAIN), larger[] = SET("replicas: 3, ", PLAIN);
+    EXPECT("first 1", .input = input, .replicas = 3, .workload = SET("", PLAIN), .pods = POD(PLAIN));
+    EXPECT("first 1", .input = input, .replicas = 3, .workload = SET("", LOCKED), .pods = POD(PLAIN));
+    EXPECT("first 1", .input = larger, .replicas = 3);
+    EXPECT("second 3", .input = input, .replicas = 3, .workload = SET("", LOCKED), .pods = POD(LOCKED));
+}
+
+static void without_replicas_a_converted_workload_stays_as_it_is(void **state)
+{
+    (void)state;
+    static const char two[] = DEPLOYMENT("replicas: 2, ", PLAIN), omits[] = DEPLOYMENT("", PLAIN);
+    EXPECT("second RollingUpdate 5", .workload = DEPLOYMENT("replicas: 5, ", LOCKED));
+    EXPECT("second RollingUpdate 5", .input = omits, .workload = DEPLOYMENT("replicas: 5, ", LOCKED));
+    EXPECT("second RollingUpdate 5", .input = DEPLOYMENT("replicas: 3, ", LOCKED), .workload = DEPLOYMENT("replicas: 5, ", LOCKED));
+    EXPECT("second RollingUpdate 1", .input = two, .workload = DEPLOYMENT("", LOCKED));
+    EXPECT("first Recreate 3", .workload = DEPLOYMENT(RECREATE "replicas: 3, ", LOCKED));
+    EXPECT("first Recreate", .input = omits, .workload = DEPLOYMENT(RECREATE, LOCKED));
+    EXPECT(FIRST, .input = two, .workload = DEPLOYMENT(RECREATE, LOCKED));
+    EXPECT("second 3", .input = SET("", PLAIN), .workload = SET("replicas: 3, ", LOCKED));
+    EXPECT("first 1", .input = SET("replicas: 3, ", PLAIN), .workload = SET("", LOCKED));
+
+    EXPECT("second RollingUpdate 1", .replicas = 1, .workload = DEPLOYMENT("replicas: 3, ", LOCKED));
+}
+
+static void at_0_the_input_decides(void **state)
+{
+    (void)state;
+    static const char off[] = DEPLOYMENT("replicas: 0, ", LOCKED), two[] = DEPLOYMENT("replicas: 2, ", PLAIN);
+    EXPECT("second RollingUpdate 2", .input = two, .workload = off);
+    EXPECT("first Recreate 2", .input = two, .workload = DEPLOYMENT(RECREATE "replicas: 0, ", LOCKED));
+    EXPECT("second 2", .input = SET("replicas: 2, ", PLAIN), .workload = SET("replicas: 0, ", LOCKED));
+    EXPECT("second RollingUpdate 0", .input = DEPLOYMENT("", PLAIN), .workload = off);
+    EXPECT("second RollingUpdate 0", .input = DEPLOYMENT("replicas: 0, ", PLAIN), .workload = DEPLOYMENT("replicas: 3, ", LOCKED));
+    EXPECT(SECOND, .input = DEPLOYMENT("", PLAIN), .replicas = 3, .workload = off);
+}
+
+static void with_replicas_outlive_waits_for_the_second_step(void **state)
+{
+    (void)state;
+    EXPECT(FIRST, .option = "--outlive", .value = "1h", .replicas = 3, .workload = DEPLOYMENT("", PLAIN));
+    EXPECT(SECOND " outlive", .option = "--outlive", .value = "1h", .replicas = 3, .workload = DEPLOYMENT(RECREATE, LOCKED));
+    EXPECT(FIRST " outlive", .option = "--outlive", .value = "1h", .workload = DEPLOYMENT("", PLAIN));
+}
+
+#define RUNNING(words) .workload = DEPLOYMENT("replicas: 3, ", RUNS(words)), .pods = POD(RUNS(words))
+
+static void the_lock_counts_and_not_its_options(void **state)
+{
+    (void)state;
+    EXPECT(SECOND, RUNNING("app, --lock-name=app, --lock=lease"));
+    EXPECT(SECOND, RUNNING("app, --slots=2, --outlive=1h"));
+    EXPECT(SECOND, RUNNING("app"), .option = "--slots", .value = "2");
+    EXPECT(SECOND, RUNNING("app"), .option = "--one-of", .value = "app");
+    EXPECT(SECOND, RUNNING("'--one-of=a,b'"), .option = "--one-of", .value = "b,a");
+    EXPECT(SECOND, RUNNING("old, --lock-name, mine"), .option = "--lock-name", .value = "mine");
+    EXPECT(SECOND, RUNNING("app, --lock=configmap, --lock-name=leaders"), .option = "--lock", .value = "configmap");
+
+    EXPECT("unsafe: the lock of app would change from Lease mine to Lease app, so two workers could run: repeat the --lock, --lock-name or "
+           "--one-of of the last update; to change the lock, first run `kubectl --context=c --namespace=shop delete deployment/app "
+           "--cascade=foreground`",
+           RUNNING("app, --lock-name=mine"));
+    EXPECT("unsafe: the lock of app would change from Lease mine", RUNNING("app, --lock-name, mine"));
+    EXPECT("unsafe: the lock of app would change from Lease a, Lease b to", RUNNING("'--one-of=a,b'"), .option = "--one-of", .value = "a");
+    EXPECT("unsafe: the lock of app would change from group old of ConfigMap leaders to group app of ConfigMap leaders",
+           RUNNING("old, --lock=configmap"), .option = "--lock", .value = "configmap");
+    EXPECT("unsafe: the lock", .workload = DEPLOYMENT(RECREATE, RUNS("app, --lock=configmap")));
+}
+
+static void rolling_updates_never_get_the_first_step(void **state)
+{
+    (void)state;
+    static const char refusal[] = "unsafe: app has rolling updates, but its Pod p lacks the lock";
+    EXPECT(refusal, .replicas = 3, .workload = DEPLOYMENT("", LOCKED), .pods = POD(PLAIN));
+    EXPECT(refusal, .workload = DEPLOYMENT("replicas: 3, ", LOCKED), .pods = POD(LOCKED) "," POD(RUNS("other")));
+    EXPECT(refusal, .input = SET("", PLAIN), .workload = SET("replicas: 3, ", LOCKED), .pods = POD(PLAIN));
+}
+
+static void an_input_that_is_a_second_step_needs_proof(void **state)
+{
+    (void)state;
+    static const char input[] = DEPLOYMENT("replicas: 3, ", LOCKED);
+    EXPECT("unsafe: the input is the output of the second step", .input = input, .workload = DEPLOYMENT("replicas: 3, ", PLAIN));
+    EXPECT("unsafe: the input is the output", .input = input, .workload = DEPLOYMENT(RECREATE, LOCKED), .pods = POD(PLAIN));
+    EXPECT("unproven: the input is the output", .input = input);
+    EXPECT(SECOND, .input = input, .workload = DEPLOYMENT(RECREATE, LOCKED), .pods = POD(LOCKED));
+}
+
+#define SELECTING(expression) WORKLOAD("Deployment", "app", "replicas: 1, selector: {matchExpressions: [{" expression "}]}", PLAIN, "")
+
+static void a_missing_workload_may_have_left_pods(void **state)
+{
+    (void)state;
+    static const char refusal[] = "unsafe: namespace shop has no Deployment app, but Pod p matches its selector";
+    static const char orphan[] = POD_OF("", PLAIN, "Running"), of_other[] = POD_OF("{kind: ReplicaSet, name: other-h}", PLAIN, "Running");
+    EXPECT(refusal, .pods = orphan);
+    EXPECT(refusal, .pods = of_other);
+    EXPECT(refusal, .pods = POD(PLAIN));
+    EXPECT(refusal, .pods = POD_OF("", RUNS("old"), "Pending"));
+    EXPECT(refusal, .pods = of_other, .input = DEPLOYMENT("", PLAIN) "\n---\n{kind: Service, metadata: {name: other}}");
+    EXPECT(refusal, .pods = orphan, .input = SELECTING("key: app, operator: In, values: [x, app]"));
+    EXPECT(refusal, .pods = orphan, .input = SELECTING("key: app, operator: Exists"));
+    EXPECT(refusal, .pods = orphan, .input = SELECTING("key: tier, operator: NotIn, values: [x]"));
+
+    EXPECT(FIRST, .pods = POD_OF("", LOCKED, "Running"));
+    EXPECT(FIRST, .pods = POD_OF("", PLAIN, "Succeeded"));
+    EXPECT(FIRST, .pods = POD_OF("{kind: Job, name: migrate}", PLAIN, "Running"));
+    EXPECT(FIRST, .pods = "{kind: Pod, metadata: {name: p, labels: {app: other}}}");
+    EXPECT(FIRST, .pods = of_other,
+           .input = DEPLOYMENT("replicas: 1, ", PLAIN) "\n---\n" WORKLOAD("Deployment", "other", BY_LABEL, PLAIN, ""));
+    EXPECT(FIRST, .pods = POD_OF("{kind: DaemonSet, name: agent}", PLAIN, "Running"),
+           .input = DEPLOYMENT("replicas: 1, ", PLAIN) "\n---\n" WORKLOAD("DaemonSet", "agent", BY_LABEL, PLAIN, ""));
+    EXPECT(FIRST, .pods = orphan, .input = SELECTING("key: app, operator: In, values: [x]"));
+    EXPECT(FIRST, .pods = orphan, .input = SELECTING("key: app, operator: DoesNotExist"));
+}
+
+static void the_first_step_must_replace_the_pod(void **state)
+{
+    (void)state;
+    static const char set[] = SET("", PLAIN), keeps[] = "unsafe: the updateStrategy of app has OnDelete or a partition";
+    EXPECT("unsafe: app is paused", .workload = DEPLOYMENT("paused: true, ", PLAIN));
+    EXPECT("unsafe: app is paused", .workload = DEPLOYMENT("paused: true, replicas: 0, ", PLAIN));
+    EXPECT("unsafe: app is paused", .workload = DEPLOYMENT(RECREATE "paused: true, ", LOCKED), .pods = POD(PLAIN));
+    EXPECT(keeps, .input = set, .workload = SET("updateStrategy: {type: OnDelete}, ", PLAIN));
+    EXPECT(keeps, .input = set, .workload = SET("updateStrategy: {rollingUpdate: {partition: 1}}, ", PLAIN));
+    EXPECT("unsafe: app has volumeClaimTemplates", .input = set, .workload = SET("volumeClaimTemplates: [{}], ", PLAIN));
+
+    EXPECT("first Recreate", .input = DEPLOYMENT("paused: false, ", PLAIN), .workload = DEPLOYMENT("paused: true, ", PLAIN));
+    EXPECT(SECOND, .workload = DEPLOYMENT("paused: true, replicas: 3, ", LOCKED), .pods = POD(LOCKED));
+}
+
+static void the_first_step_must_start_no_unconverted_pod(void **state)
+{
+    (void)state;
+    static const char two[] = DEPLOYMENT("replicas: 2, ", PLAIN), raises[] = "unsafe: the input raises the replicas of app to 2";
+    EXPECT(raises, .input = two, .workload = DEPLOYMENT("", PLAIN));
+    EXPECT(raises, .input = two, .workload = DEPLOYMENT("replicas: 0, ", PLAIN), .pods = POD(PLAIN));
+    EXPECT("unsafe: StatefulSet app has 2 replicas in the cluster", .input = SET("", PLAIN), .workload = SET("replicas: 2, ", PLAIN));
+
+    EXPECT("first Recreate 2", .input = two, .workload = DEPLOYMENT("replicas: 2, ", PLAIN));
+    EXPECT("first Recreate 2", .input = two, .workload = DEPLOYMENT("replicas: 0, ", PLAIN));
+    EXPECT(FIRST, .input = two, .replicas = 3, .workload = DEPLOYMENT(RECREATE, LOCKED), .pods = POD(PLAIN));
+}
+
+static void nothing_is_guessed(void **state)
+{
+    (void)state;
+    EXPECT("unproven: namespace shop has no Deployment app: give", .lacks_namespace = true);
+    EXPECT("unproven: you may not list the Pods", .hides_pods = true, .workload = DEPLOYMENT("", LOCKED));
+    EXPECT(FIRST, .lacks_namespace = true, .workload = DEPLOYMENT("", PLAIN));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_second_step_needs_proof),
+        cmocka_unit_test(a_stateful_set_has_one_pod_until_the_proof),
+        cmocka_unit_test(without_replicas_a_converted_workload_stays_as_it_is),
+        cmocka_unit_test(at_0_the_input_decides),
+        cmocka_unit_test(with_replicas_outlive_waits_for_the_second_step),
+        cmocka_unit_test(the_lock_counts_and_not_its_options),
+        cmocka_unit_test(rolling_updates_never_get_the_first_step),
+        cmocka_unit_test(an_input_that_is_a_second_step_needs_proof),
+        cmocka_unit_test(a_missing_workload_may_have_left_pods),
+        cmocka_unit_test(the_first_step_must_replace_the_pod),
+        cmocka_unit_test(the_first_step_must_start_no_unconverted_pod),
+        cmocka_unit_test(nothing_is_guessed),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
