@@ -1,4 +1,4 @@
-# Optional, with `leasehold inject`: rejects updates that would start a worker without a lock beside another worker (docs/reference/inject.md). It needs
+# For `leasehold inject`: rejects updates that would start a worker without a lock beside another worker (docs/reference/inject.md). It needs
 # Kubernetes 1.30 or newer, and an administrator of the cluster must apply it. It looks only at workloads that `inject` has wrapped, before or
 # after the update, and at their Services.
 apiVersion: admissionregistration.k8s.io/v1
