@@ -66,9 +66,10 @@ static void warn_of_unwrapped(struct inject *j)
     if (tree_is(json_array_get(j->command, 0), "", "/init"))
         inject_warn(j, "the worker is not PID 1, which /init of s6-overlay needs: in that case, give the program itself as `-- CMD`");
     if (!tree_is(j->pod, "runtimeClassName", ""))
-        inject_guess(
-            j, "runtimeClassName %s may be a sandbox that cannot run Leasehold, such as an old gVisor: check it with `leasehold preflight`",
-            tree_text(j->pod, "runtimeClassName"));
+        inject_guess(j,
+                     "runtimeClassName %s may be a sandbox that cannot run Leasehold, such as an old gVisor: check it with `leasehold "
+                     "preflight%s%s`",
+                     tree_text(j->pod, "runtimeClassName"), j->request->is_live ? " --live" : "", inject_cluster_options(j));
 }
 
 /* True if the input changes this object for the old Pods, too. It does not if the name ends in a number or a hash. */
@@ -92,10 +93,12 @@ static void warn_of_price(struct inject *j)
             shared = tree_text(volume, "name");
     }
 
-    if (shared)
+    bool is_brief = j->request->is_brief;
+    if (shared && !(is_brief && inject_is_chart(j))) /* the chart's author chooses the names */
         inject_warn(j, "a typo in a mounted ConfigMap or Secret (volume %s) also stops the old version: use versioned names", shared);
-    if (tree_find(env, "valueFrom.secretKeyRef", NULL) || tree_find(sources, "secretRef", NULL))
-        inject_warn(j, "standbys keep old variables from a Secret: run `kubectl rollout restart` when it changes");
+    if (!is_brief && (tree_find(env, "valueFrom.secretKeyRef", NULL) || tree_find(sources, "secretRef", NULL)))
+        inject_warn(j, "standbys keep old variables from a Secret: run `kubectl%s rollout restart` when it changes",
+                    inject_cluster_options(j));
     if (tree_number(j->container, "readinessProbe.initialDelaySeconds", 0) >= LONG_DELAY_S)
         inject_warn(j, "each rollout and failover waits for initialDelaySeconds of the readinessProbe: use a startupProbe instead");
 }

@@ -35,6 +35,7 @@ struct inject_request {
     /* Also for --live. These change the messages, but never the output. */
     json_t *cluster;             /* the objects of the namespace, by which the output is also judged; NULL: not known */
     const char *cluster_options; /* follow each command of kubectl, like " --context=dev --namespace=shop"; NULL: not known */
+    bool is_brief;               /* omit the warnings that most users cannot act on */
     bool assumes_replicas;       /* `replicas` does not come from the option */
     bool needs_no_patch;         /* server-side apply has left no field that the first step must remove */
 };

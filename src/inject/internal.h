@@ -37,6 +37,7 @@ bool inject_report(json_t *list, const char *format, ...) __attribute__((format(
 #define inject_next(j, ...) inject_report((j)->steps, __VA_ARGS__)
 /* Takes over `value`, for `changes` in inject.h. */
 #define inject_suggest(j, option, value) json_object_set_new((j)->changes, option, value)
+#define inject_cluster_options(j) ((j)->request->cluster_options ? (j)->request->cluster_options : "")
 /* Returns the advice to do without standbys. */
 const char *inject_one_pod_advice(const struct inject *j);
 

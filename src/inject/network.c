@@ -14,19 +14,22 @@ static bool may_select(json_t *policy, json_t *labels)
     return true;
 }
 
-/* The server fills in the policyTypes. The heirs of --outlive also need ingress. */
-static bool is_harmless(const struct inject *j, json_t *policy)
+static bool allows_all_egress(json_t *policy)
 {
-    json_t *types = j->request->cluster ? tree_get(policy, "spec.policyTypes") : NULL;
-    return types && !tree_find(types, "", "Egress") && !inject_outlives(j);
+    json_t *types = tree_get(policy, "spec.policyTypes"); /* the server fills them in */
+    TREE_EACH (rule, tree_get(policy, "spec.egress"))
+        if (json_array_size(tree_get(rule, "to")) == 0 && json_array_size(tree_get(rule, "ports")) == 0)
+            return true;
+    return types && !tree_find(types, "", "Egress");
 }
 
 void inject_check_network(struct inject *j)
 {
     const char *name = NULL;
+    bool judges_rules = j->request->cluster && !inject_outlives(j); /* the heirs of --outlive also need ingress */
     TREE_EACH (policy, j->objects)
         if (inject_is_nearby(j, policy, "NetworkPolicy") && may_select(policy, tree_get(j->workload, POD_LABELS)) &&
-            !is_harmless(j, policy))
+            !(judges_rules && allows_all_egress(policy)))
             name = tree_text(policy, "metadata.name");
 
     if (name && inject_outlives(j))

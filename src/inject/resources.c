@@ -247,18 +247,20 @@ static double share_of(const struct inject *j, json_t *pod, const char *key)
     return strcmp(key, "pods") == 0 || strcmp(key, "count/pods") == 0 ? 1000 : 0;
 }
 
-/* The Pods of the second step replace those that the quota counts now. */
+/* The Pods of the second step replace those that the quota counts now. A Deployment ends no old Pod before a new one is ready. */
 static void check_room_for_standbys(struct inject *j, json_t *quota)
 {
     const char *key;
     json_t *most;
+    int surge = tree_is(j->workload, "kind", "Deployment") ? 1 : 0;
     json_object_foreach (limits_of_quota(j, quota), key, most) {
-        double added = j->request->replicas * share_of(j, j->pod, key);
+        double added = (j->request->replicas + surge) * share_of(j, j->pod, key);
         TREE_EACH (pod, j->request->cluster)
             added -= running_is_pod_of(j->workload, pod) ? share_of(j, tree_get(pod, "spec"), key) : 0;
         if (added > 0 && exceeds(used_of_quota(j, quota, key) + added, most))
-            inject_warn(j, "ResourceQuota %s has no room for %d Pods of %s: raise its %s of %s, or give fewer --replicas",
-                        tree_text(quota, "metadata.name"), j->request->replicas, j->name, key, tree_text(most, ""));
+            inject_warn(j, "ResourceQuota %s has no room for %d Pods of %s%s: raise its %s of %s, or run fewer Pods",
+                        tree_text(quota, "metadata.name"), j->request->replicas, j->name, surge ? " and one more in a rollout" : "", key,
+                        tree_text(most, ""));
     }
 }
 
@@ -268,6 +270,14 @@ static void check_in_cluster(struct inject *j)
         TREE_EACH (helper, tree_get(j->pod, "initContainers"))
             if (is_helper(helper))
                 check_helper(j, k, helper);
+
+    TREE_EACH (quota, j->objects)
+        if (inject_is_nearby(j, quota, "ResourceQuota") && tree_get(quota, "spec.scopeSelector"))
+            inject_warn(
+                j,
+                "ResourceQuota %s is unchecked, since it has a scopeSelector: if it counts the Pods of %s, make sure that it has room "
+                "for the added containers and the standbys",
+                tree_text(quota, "metadata.name"), j->name);
 
     bool adds_standbys = j->request->replicas && json_array_size(j->refusals) == 0;
     TREE_EACH (quota, adds_standbys ? j->objects : NULL)

@@ -1,6 +1,7 @@
 #include "cli/inject/cluster.h"
 
 #include <ctype.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,6 +12,7 @@
 #define OBJECTS_A_PAGE "250"
 #define LOG_BYTES_MAX "1000000"
 enum { PAGES_MAX = 400, RESOURCE_MAX = 80 };
+enum { BUSY_TRIES_MAX = 4, BUSY_PAUSE_MS = 1000 }; /* a busy server usually asks for this pause */
 
 struct cluster_target cluster_target_of(json_t *object)
 {
@@ -57,7 +59,6 @@ static bool write_path(const struct cluster_client *c, const struct cluster_targ
         { "/", t->log_of ? "log" : NULL },
         { "?", "" },
         { "&limitBytes=" LOG_BYTES_MAX "&container=", t->log_of },
-        { "&labelSelector=", t->labels },
         { "&fieldSelector=", t->fields },
         { "&fieldValidation=Strict&dryRun=", t->is_dry_run ? "All" : NULL }, /* as kubectl, which rejects unknown fields */
         { "&limit=" OBJECTS_A_PAGE "&continue=", page },
@@ -114,20 +115,21 @@ static json_t *exchange(const struct cluster_client *c, const char *method, cons
         return NULL;
     }
 
-    const char *type = NULL;
-    char *text = NULL;
-    if (body) {
-        bool is_patch = strcmp(method, "PATCH") == 0;
-        type = is_patch ? "application/merge-patch+json" : "application/yaml";
-        text = is_patch ? json_dumps(body, JSON_COMPACT) : write_yaml(body);
-    }
+    char *text = body ? write_yaml(body) : NULL;
     if (body && !text) { /* without its body, a DELETE would lose its precondition */
         *ret = (struct cluster_answer){ .message = "cannot write the body of the request" };
         return NULL;
     }
 
     struct api_answer answer;
-    api_request(c->api, method, path, type, text, c->timeout_ns, &answer);
+    for (int tries = 1;; tries++) {
+        api_request(c->api, method, path, body ? "application/yaml" : NULL, text, c->timeout_ns, &answer);
+        if (answer.status != CLUSTER_BUSY || tries == BUSY_TRIES_MAX)
+            break;
+        api_answer_clear(&answer);
+        poll(NULL, 0, BUSY_PAUSE_MS);
+    }
+
     json_t *value = read_answer(&answer, target->log_of != NULL, ret);
     api_answer_clear(&answer);
     free(text);

@@ -18,15 +18,17 @@ struct cluster_client {
 
 /* What a request is about. Fields that are NULL are left out. */
 struct cluster_target {
-    const char *version;         /* an apiVersion: "v1", "apps/v1" */
-    const char *kind;            /* "Deployment"; NULL: the discovery document of `version` */
-    const char *name;            /* NULL: the collection */
-    const char *labels, *fields; /* selectors */
-    const char *log_of;          /* the log of this container, in place of the Pod */
-    bool is_global;              /* the kind has no namespace */
+    const char *version; /* an apiVersion: "v1", "apps/v1" */
+    const char *kind;    /* "Deployment"; NULL: the discovery document of `version` */
+    const char *name;    /* NULL: the collection */
+    const char *fields;  /* a selector */
+    const char *log_of;  /* the log of this container, in place of the Pod */
+    bool is_global;      /* the kind has no namespace */
     bool is_dry_run;
     const char *path; /* in place of all other fields: "/version" */
 };
+
+enum { CLUSTER_FORBIDDEN = 403, CLUSTER_NOT_FOUND = 404, CLUSTER_BUSY = 429 };
 
 struct cluster_answer {
     int status;                           /* HTTP status; 0: there is no answer */
@@ -40,7 +42,7 @@ struct cluster_target cluster_target_of(json_t *object);
 /* True unless the object names another namespace. */
 bool cluster_is_in_namespace(const struct cluster_client *c, json_t *object);
 
-/* Sends one request. `body` may be NULL, and may have verbatim scalars. The method PATCH is a merge patch, whose body must not have any.
+/* Sends one request, and repeats it a few times while the server answers 429. `body` may be NULL, and may have verbatim scalars.
  * Returns the object of a successful answer, or a log as a string. The caller frees it. Returns NULL after a failure. */
 json_t *cluster_request(const struct cluster_client *c, const char *method, struct cluster_target target, json_t *body,
                         struct cluster_answer *ret);

@@ -9,13 +9,11 @@
 #include "inject/stream.h"
 #include "inject/tree.h"
 
-enum { FORBIDDEN = 403, NOT_FOUND = 404 };
-
 /* ---- reading: each function returns false after printing an error ---- */
 
 static bool fail(const struct cluster_client *c, const char *kind, const struct cluster_answer *answer)
 {
-    if (answer->status == FORBIDDEN)
+    if (answer->status == CLUSTER_FORBIDDEN)
         cli_log("inject", "cannot read the %s: %s: ask for that permission, or omit --live", kind, answer->message);
     else
         cli_log("inject", "cannot read the %s: %s: check the connection and your login with `kubectl%s get pods`", kind, answer->message,
@@ -28,14 +26,14 @@ static bool read_object(const struct cluster_client *c, json_t *manifest, json_t
 {
     struct cluster_answer answer;
     *ret = cluster_request(c, "GET", cluster_target_of(manifest), NULL, &answer);
-    return *ret || answer.status == NOT_FOUND || fail(c, tree_text(manifest, "kind"), &answer);
+    return *ret || answer.status == CLUSTER_NOT_FOUND || fail(c, tree_text(manifest, "kind"), &answer);
 }
 
 static bool read_pods(const struct cluster_client *c, json_t **ret)
 {
     struct cluster_answer answer;
     *ret = cluster_list(c, (struct cluster_target){ .version = "v1", .kind = "Pod" }, &answer);
-    return *ret || answer.status == FORBIDDEN || fail(c, "Pods", &answer);
+    return *ret || answer.status == CLUSTER_FORBIDDEN || fail(c, "Pods", &answer);
 }
 
 /* ---- the output ---- */

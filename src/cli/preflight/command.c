@@ -11,6 +11,7 @@
 #include "cli/preflight/judge.h"
 #include "cli/preflight/pod.h"
 #include "cli/preflight/verdict.h"
+#include "inject/running.h"
 #include "inject/tree.h"
 
 enum { USUAL_REPLICAS = 3 };
@@ -50,6 +51,7 @@ static void convert(const struct check *c, const struct step *step, struct conve
     struct inject_request request = step_request(&c->step_facts, step, c->call->request);
     conversion_make(c->call, &request, &offline);
     request.cluster = c->facts.objects;
+    request.is_brief = !c->call->arguments->verbose;
     conversion_make(c->call, &request, ret);
 
     /* The user's own `inject` may refuse for lack of an object that only the cluster has. */
@@ -60,12 +62,35 @@ static void convert(const struct check *c, const struct step *step, struct conve
     conversion_free(&offline);
 }
 
+/* `kubectl apply` keeps the pull secrets that the user has given the new account. So its stand-in needs them, too. */
+static void copy_pull_secrets(const struct check *c, json_t *stand_in)
+{
+    json_t *account = running_find(c->facts.accounts, "ServiceAccount", tree_text(c->input->pod, "serviceAccountName"));
+    if (!tree_get(stand_in, "imagePullSecrets"))
+        json_object_set(stand_in, "imagePullSecrets", tree_get(account, "imagePullSecrets"));
+}
+
+/* A Pod without a priority class would outrank the application, and preempt it on a full node. */
+static void copy_negative_priority(const struct check *c, json_t *pod)
+{
+    json_int_t lowest = 0;
+    TREE_EACH (running, c->facts.objects) {
+        json_int_t priority = json_integer_value(tree_get(running, "spec.priority"));
+        if (priority < lowest && running_is_pod_of(c->input->workload, running)) {
+            lowest = priority;
+            tree_set(pod, "spec.priorityClassName", json_string(tree_text(running, "spec.priorityClassName")));
+        }
+    }
+}
+
 static void run_pod(struct check *c, const struct step *step)
 {
     struct conversion pod;
     struct inject_request request = step_request(&c->step_facts, step, c->call->request);
     request.is_preflight = true;
     conversion_make(c->call, &request, &pod);
+    copy_pull_secrets(c, tree_find(pod.result.documents, "kind", "ServiceAccount"));
+    copy_negative_priority(c, tree_find(pod.result.documents, "kind", "Pod"));
     print_findings(c);
 
     struct pod_check check = { .objects = pod.result.documents,

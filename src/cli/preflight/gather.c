@@ -5,8 +5,6 @@
 
 #define RBAC_VERSION "rbac.authorization.k8s.io/v1"
 
-enum { FORBIDDEN = 403, NOT_FOUND = 404 };
-
 static const struct kind {
     const char *version, *name;
     enum { BUILT_IN, CUSTOM, OF_ACCOUNTS, OF_ALL_ACCOUNTS } sort;
@@ -30,13 +28,13 @@ static const struct kind {
     { RBAC_VERSION, "ClusterRoleBinding", OF_ALL_ACCOUNTS },
 };
 
-static bool fail(struct doctor_report *report, const char *subject, const struct cluster_answer *answer)
+static bool fail(const struct cluster_client *c, struct doctor_report *report, const char *subject, const struct cluster_answer *answer)
 {
     doctor_find(report, DOCTOR_FAIL, "server", "cannot read the %s: %s", subject, answer->message);
-    if (answer->status == FORBIDDEN)
+    if (answer->status == CLUSTER_FORBIDDEN)
         doctor_advise(report, "run the check as an admin of the namespace");
     else
-        doctor_advise(report, "check the connection and your login with `leasehold doctor`");
+        doctor_advise(report, "check the connection and your login with `kubectl%s get pods`", c->options);
     return false;
 }
 
@@ -45,7 +43,7 @@ static bool cluster_lacks(const struct cluster_client *c, const struct kind *k)
 {
     struct cluster_answer answer;
     json_t *group = cluster_request(c, "GET", (struct cluster_target){ .version = k->version }, NULL, &answer);
-    bool lacks = group ? !tree_find(tree_get(group, "resources"), "kind", k->name) : answer.status == NOT_FOUND;
+    bool lacks = group ? !tree_find(tree_get(group, "resources"), "kind", k->name) : answer.status == CLUSTER_NOT_FOUND;
     json_decref(group);
     return lacks;
 }
@@ -67,12 +65,12 @@ static bool gather_kind(const struct cluster_client *c, const struct kind *k, st
     }
     json_decref(list);
 
-    if (answer.status == FORBIDDEN && target.is_global)
+    if (answer.status == CLUSTER_FORBIDDEN && target.is_global)
         f->lacks_cluster_bindings = true;
-    else if (answer.status == FORBIDDEN)
+    else if (answer.status == CLUSTER_FORBIDDEN)
         json_array_append_new(f->unchecked, json_string(k->name));
-    else if (answer.message[0] && answer.status != NOT_FOUND)
-        return fail(report, k->name, &answer);
+    else if (answer.message[0] && answer.status != CLUSTER_NOT_FOUND)
+        return fail(c, report, k->name, &answer);
     return true;
 }
 
@@ -82,8 +80,8 @@ bool gather_facts(const struct cluster_client *c, json_t *workload, bool reads_a
     *ret = (struct facts){ .namespace_ = c->namespace_, .objects = json_array(), .accounts = json_array(), .unchecked = json_array() };
 
     ret->workload = cluster_request(c, "GET", cluster_target_of(workload), NULL, &answer);
-    if (!ret->workload && answer.status != NOT_FOUND)
-        return fail(report, tree_text(workload, "kind"), &answer);
+    if (!ret->workload && answer.status != CLUSTER_NOT_FOUND)
+        return fail(c, report, tree_text(workload, "kind"), &answer);
 
     ret->version = cluster_request(c, "GET", (struct cluster_target){ .path = "/version" }, NULL, &answer);
     for (const struct kind *k = kinds; k < kinds + sizeof kinds / sizeof *kinds; k++) {

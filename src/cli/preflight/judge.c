@@ -39,18 +39,19 @@ const char *judge_page_of_tool(const struct facts *f, const struct inject *j)
 
 /* ---- the rules of inject ---- */
 
-/* A sentence of `inject` has the form "FINDING: REMEDY". */
+/* A sentence of `inject` has the form "FINDING: REMEDY". Both steps can have the same sentence, which is added once. */
 static void add_sentence(struct doctor_report *r, enum doctor_grade grade, const char *what, const char *sentence)
 {
-    char finding[DOCTOR_TEXT_MAX];
+    char finding[DOCTOR_TEXT_MAX], advice[DOCTOR_TEXT_MAX];
     const char *colon = strstr(sentence, ": ");
     snprintf(finding, sizeof finding, "%.*s", (int)(colon ? (size_t)(colon - sentence) : strlen(sentence)), sentence);
+    snprintf(advice, sizeof advice, "%s", colon ? colon + 2 : "");
     for (size_t i = 0; i < r->count; i++)
-        if (strcmp(r->list[i].finding, finding) == 0)
+        if (strcmp(r->list[i].finding, finding) == 0 && strcmp(r->list[i].advice, advice) == 0)
             return;
 
     doctor_find(r, grade, what, "%s", finding);
-    doctor_advise(r, "%s", colon ? colon + 2 : "");
+    doctor_advise(r, "%s", advice);
 }
 
 void judge_step(struct doctor_report *r, const char *what, const struct inject *j, enum doctor_grade grade)

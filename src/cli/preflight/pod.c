@@ -17,7 +17,7 @@
 #include "inject/tree.h"
 
 #define RUN_ANNOTATION "leasehold.dev/preflight-run" /* tells our objects from those of a simultaneous check */
-#define REMOVAL "kubectl delete pod,role,rolebinding,serviceaccount -n %s -l " PREFLIGHT_LABEL " --field-selector metadata.name=%s"
+#define REMOVAL "kubectl%s delete pod,role,rolebinding,serviceaccount -l " PREFLIGHT_LABEL " --field-selector metadata.name=%s"
 
 enum {
     POLL_MS = 500,
@@ -72,8 +72,7 @@ static void do_without_missing_objects(struct run *run)
     char names[DOCTOR_TEXT_MAX / 2] = "", name[DOCTOR_TEXT_MAX / 2];
     bool is_notable = run->check->is_new;
     TREE_EACH (object, run->check->input) {
-        bool is_here = tree_is(object, "metadata.namespace", "") || tree_is(object, "metadata.namespace", run->client->namespace_);
-        if (!is_here || !absent_is_used(run->pod, object) || !may_be_missing(run, object))
+        if (!cluster_is_in_namespace(run->client, object) || !absent_is_used(run->pod, object) || !may_be_missing(run, object))
             continue;
         absent_do_without(run->objects, object);
         snprintf(name, sizeof name, "%s %s", tree_text(object, "kind"), tree_text(object, "metadata.name"));
@@ -126,7 +125,7 @@ static void remove_own_objects(const struct run *run)
         if (!is_gone) {
             doctor_find(run->report, DOCTOR_WARN, "cleanup", "cannot remove %s %s: %s", tree_text(object, "kind"), run->name,
                         answer.message);
-            doctor_advise(run->report, "run `" REMOVAL "`", run->client->namespace_, run->name);
+            doctor_advise(run->report, "run `" REMOVAL "`", run->client->options, run->name);
         }
     }
 }
@@ -134,7 +133,7 @@ static void remove_own_objects(const struct run *run)
 static bool refuse_beside_other_check(const struct run *run)
 {
     doctor_find(run->report, DOCTOR_FAIL, "pod", "another check of this workload has not ended");
-    doctor_advise(run->report, "try again later, or if it was killed, run `" REMOVAL "`", run->client->namespace_, run->name);
+    doctor_advise(run->report, "try again later, or if it was killed, run `" REMOVAL "`", run->client->options, run->name);
     return false;
 }
 
@@ -191,7 +190,8 @@ static bool create_object(struct run *run, json_t *object)
     else if (may_pass(&answer))
         doctor_advise(run->report, "try again");
     else
-        doctor_advise(run->report, "correct this, or ask an admin; what the Pod lacks of your template is in docs/reference/inject.md");
+        doctor_advise(run->report, "correct this, or ask an admin. A demand for a label, annotation or priority class that your "
+                                   "template has concerns only the check: then go on with the next step");
     return false;
 }
 
