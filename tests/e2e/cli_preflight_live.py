@@ -1,0 +1,198 @@
+"""`preflight --live` against a small server: what it writes, and what it prints. tests/interop/live.py has the real server."""
+import copy
+
+import pytest
+from e2e.live_world import CLAIM, IMAGE, OPTIONS, SERVICE, WEB, WITH_CLAIM, of_kind, open_namespace, pod_of, thing, workload
+
+GOAL = "--replicas=3"
+OWN_NAME = "web-leasehold-preflight"
+FIRST, SECOND = "Next is the first step, without --replicas:", "Next is the second step, with --replicas 3:"
+APPLY = f"| kubectl {OPTIONS} apply -f -"
+CHART = {"labels": {"app.kubernetes.io/managed-by": "Helm"}}
+
+
+@pytest.fixture
+def here(tmp_path):
+    with open_namespace(tmp_path) as namespace:
+        yield namespace
+
+
+def check(here, inputs, *options, status=0):
+    """Returns stdout. No check may leave the cluster changed."""
+    before = copy.deepcopy(here.server.objects)
+    done = here.live("preflight", inputs, *options)
+    assert here.server.objects == before, "the check has changed the cluster"
+    assert done.returncode == status, done.stdout + done.stderr
+    return done.stdout
+
+
+def warnings(said):
+    return [line for line in said.splitlines() if line.startswith("warn")]
+
+
+def created(here):
+    return [request.body for request in here.server.requests if request.method == "POST" and not request.is_dry_run]
+
+
+def policy(**spec):
+    return thing("NetworkPolicy", "rules", "networking.k8s.io/v1", spec={"podSelector": {}, "policyTypes": ["Ingress", "Egress"], **spec})
+
+
+def quota(pods, **spec):
+    return thing("ResourceQuota", "team", spec={"hard": {"pods": str(pods)}, **spec}, status={"used": {"pods": "1"}})
+
+
+# ---- what it writes ----
+
+
+def test_it_writes_only_its_own_objects_and_removes_them(here):
+    here.run(WEB)
+    here.server.add(SERVICE)
+    check(here, [WEB, SERVICE])
+    assert [(one["kind"], one["metadata"]["name"]) for one in created(here)] == [(kind, OWN_NAME) for kind in ("ServiceAccount", "Role", "RoleBinding", "Pod")]
+    assert [(one.method, one.resource) for one in here.server.requests if one.is_dry_run] == [("PUT", "deployments"), ("PUT", "services")]
+
+
+def test_a_failed_check_creates_nothing(here):
+    here.run(WEB)
+    here.server.version = "v1.28.0"
+    assert "cannot run the releaser" in check(here, [WEB], status=1)
+    assert created(here) == []
+
+
+def test_an_object_of_the_user_with_the_same_name_stays(here):
+    here.run(WEB)
+    here.server.add(thing("Role", OWN_NAME, "rbac.authorization.k8s.io/v1"))
+    assert "cannot create the Role of the check" in check(here, [WEB], status=1)
+
+
+# ---- the next step ----
+
+
+def test_it_prints_one_command_for_both_steps(here):
+    command = f"  leasehold inject --live app.yaml {IMAGE} {GOAL} {OPTIONS} {APPLY}"
+    here.run(WEB)
+    assert check(here, [WEB], GOAL).splitlines()[-2:] == [FIRST, command]
+    here.run_converted(WEB)
+    assert check(here, [WEB], GOAL).splitlines()[-2:] == [SECOND, command]
+
+
+def test_a_missing_workload_is_only_a_warning_even_without_a_namespace(here):
+    said = check(here, [WEB], GOAL)
+    assert [line.partition(";")[0] for line in warnings(said)] == ["warn  new: namespace shop has no Deployment web, so it is checked as a new application"]
+    assert said.splitlines()[-2:] == [FIRST, f"  leasehold inject --live app.yaml {IMAGE} {GOAL} {OPTIONS} {APPLY}"]
+
+
+def test_without_the_list_of_pods_it_warns_and_omits_live(here):
+    here.run_converted(WEB)
+    here.server.reject(403, "GET", "pods", times=1)
+    said = check(here, [WEB], GOAL)
+    assert "warn  conversion: you may not list the Pods of namespace shop" in said
+    assert said.splitlines()[-2:] == [SECOND, f"  leasehold inject app.yaml {IMAGE} {GOAL} {APPLY}"]
+
+
+def test_it_fails_where_inject_refuses(here):
+    here.run_converted(WEB, "--lock-name=old")
+    said = check(here, [WEB], GOAL, status=1)
+    assert "fail  conversion: the lock of web would change" in said
+    assert "Next is" not in said
+
+
+# ---- its Pod ----
+
+
+@pytest.mark.parametrize(("priority", "wanted"), [(-10, "special"), (10, None)])
+def test_its_pod_outranks_neither_the_application_nor_others(here, priority, wanted):
+    one = workload(pod={"priorityClassName": "special"})
+    here.run(one)
+    here.server.add(pod_of(workload(pod={"priorityClassName": "special", "priority": priority})))
+    check(here, [one])
+    assert of_kind("Pod", created(here))["spec"].get("priorityClassName") == wanted
+
+
+def test_its_pod_gets_the_pull_secrets_of_the_new_account(here):
+    here.run(WEB)
+    here.server.add(thing("ServiceAccount", "web-leasehold", imagePullSecrets=[{"name": "registry"}]))
+    check(here, [WEB])
+    assert of_kind("ServiceAccount", created(here)).get("imagePullSecrets") == [{"name": "registry"}]
+
+
+def test_a_rejection_of_its_pod_may_not_concern_the_application(here):
+    here.run(WEB)
+    here.server.reject(422, "POST", "pods")
+    assert "concerns only the check: then go on with the next step" in check(here, [WEB], status=1)
+
+
+# ---- the server ----
+
+
+def test_one_429_does_not_fail_it(here):
+    here.run(WEB)
+    here.server.reject(429, "PUT", "deployments", times=1)
+    assert FIRST in check(here, [WEB])
+
+
+def test_the_remedy_for_a_failed_read_names_the_cluster(here):
+    here.server.reject(500, "GET", "deployments")
+    assert f"`kubectl {OPTIONS} get pods`" in check(here, [WEB], status=1)
+
+
+def test_the_remedy_for_a_failed_cleanup_names_the_cluster(here):
+    here.run(WEB)
+    here.server.reject(403, "DELETE", "roles")
+    assert f"run `kubectl {OPTIONS} delete pod,role," in here.live("preflight", [WEB]).stdout
+
+
+# ---- warnings ----
+
+
+@pytest.mark.parametrize(("kind", "pods", "count"), [("Deployment", 3, 1), ("Deployment", 4, 0), ("StatefulSet", 2, 1), ("StatefulSet", 3, 0)])
+def test_a_quota_needs_room_for_the_surge(here, kind, pods, count):
+    one = workload(kind, CHART)
+    here.run_converted(one)
+    here.server.add(quota(pods))
+    assert check(here, [one], GOAL).count("warn  standbys: ResourceQuota team has no room for 3 Pods of web") == count
+
+
+def test_a_quota_with_a_selector_is_named_as_unchecked(here):
+    here.run(WEB)
+    here.server.add(quota(1, scopeSelector={"matchExpressions": [{"scopeName": "PriorityClass", "operator": "Exists"}]}))
+    assert check(here, [WEB]).count("ResourceQuota team is unchecked") == 1
+
+
+def test_no_advice_concerns_a_replicas_option_that_was_omitted(here):
+    here.run(WITH_CLAIM)
+    assert "keep one replica and omit --replicas" in check(here, [WITH_CLAIM, CLAIM], GOAL, status=1)
+    (volume,) = warnings(check(here, [WITH_CLAIM, CLAIM]))
+    assert "keep one replica" in volume
+
+    here.server.add(quota(2))
+    (room,) = warnings(check(here, [WEB]))
+    assert "has no room" in room
+    assert "--replicas" not in volume + room
+
+
+@pytest.mark.parametrize(("metadata", "shown"), [(CHART, []), (None, ["use versioned names"])])
+def test_warnings_that_few_can_act_on_need_verbose(here, metadata, shown):
+    texts = ["use versioned names", "standbys keep old variables from a Secret"]
+    container = {"envFrom": [{"secretRef": {"name": "login"}}], "volumeMounts": [{"name": "settings", "mountPath": "/etc/web"}]}
+    one = workload(metadata=metadata, container=container, pod={"volumes": [{"name": "settings", "configMap": {"name": "settings"}}]})
+    inputs = [one, thing("ConfigMap", "settings")]
+    here.run(one)
+    outputs = check(here, inputs), check(here, inputs, "-v"), here.live("inject", inputs).stderr
+    assert [[text for text in texts if text in said] for said in outputs] == [shown, texts, texts]
+
+
+@pytest.mark.parametrize(("rule", "count"), [({}, 0), ({"ports": [{"port": 53}]}, 1), ({"to": [{"podSelector": {}}]}, 1)])
+def test_a_policy_that_allows_all_egress_is_no_warning(here, rule, count):
+    here.run(WEB)
+    here.server.add(policy(egress=[rule]))
+    assert check(here, [WEB]).count("NetworkPolicy") == count
+
+
+def test_findings_that_begin_alike_are_all_shown(here):
+    here.run(WEB)
+    here.server.add(policy())
+    said = check(here, [WEB], GOAL, "--outlive=1h")
+    assert "may select the Pods; no worker starts unless" in said
+    assert "may select the Pods; let them reach the API server, and allow UDP" in said
