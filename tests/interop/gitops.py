@@ -16,7 +16,7 @@ from interop.first_step import PATIENCE_S, run_printed_patch
 from interop.inject import LEADER_LABEL, Application, manifest
 from interop.realserver import REPOSITORY, ApiError
 from support import BUILD
-from support.manual import blocks_of
+from support.manual import assert_shown, blocks_of
 from support.process import wait_for
 
 tools, server = first_step.tools, first_step.server
@@ -153,18 +153,26 @@ class Shell:
         self.app, self.folder, self.helm = app, folder, helm
 
     def run(self, commands):
+        """Returns their stderr."""
         server, namespace = self.app.server, self.app.namespace
-        names = {r"REGISTRY/leasehold:[\d.]+": "leasehold:test", "reports(-worker)?": "web", r"\./chart": "./web", "-n shop": f"-n {namespace}"}
+        names = {r"REGISTRY/leasehold:[\d.]+": "leasehold:test", "reports(-worker)?": "web", r"\./chart": "./web", "(?<=[ =])shop": namespace}
         for theirs, ours in names.items():
             commands = re.sub(theirs, ours, commands)
         script = f"""kubectl() {{ {server.programs}/kubectl --cache-dir={server.folder}/kube-cache --namespace={namespace} "$@"; }}
                      helm() {{ {self.helm} "$@"; }}
                      {commands}"""
-        environment = {"HOME": str(self.folder), "KUBECONFIG": str(server.kubeconfig()), "PATH": f"{BUILD.resolve()}:{os.environ['PATH']}"}
+        environment = {"HOME": str(self.folder), "KUBECONFIG": str(server.kubeconfig()), "PATH": f"{BUILD.resolve()}:{os.environ['PATH']}",
+                       "LEASEHOLD_NAMESPACE": namespace}
         done = subprocess.run(["bash", "-eo", "pipefail", "-c", script], cwd=self.folder, env=environment, capture_output=True, text=True,
                               timeout=PATIENCE_S, check=False)
         if done.returncode:
             raise RuntimeError(done.stderr)
+        return done.stderr
+
+
+def without_wait(fence):
+    """No kubelet runs, so `kubectl rollout status` would not return."""
+    return fence.split(" &&\n")[0]
 
 
 # ---- Flux -----------------------------------------------------------------------------------------------------------
@@ -280,7 +288,7 @@ def test_a_server_side_diff_needs_the_preparatory_commit(server):
 # ---- a failed second step: its Pods never get ready -----------------------------------------------------------------
 
 
-def check_way_back(app, shell, rollback, *rest):
+def check_way_back(app, shell, rollback):
     """The rollback alone leaves the Deployment stuck."""
     wait_for(lambda: len(app.sizes()) == 2, "a second ReplicaSet", PATIENCE_S, 0.1)
     sizes = app.sizes()
@@ -288,7 +296,7 @@ def check_way_back(app, shell, rollback, *rest):
     app.settle()
     assert (app.deployment()["spec"]["replicas"], app.sizes()) == (1, sizes)
 
-    shell.run("\n".join(rest))
+    shell.run(*fences("docs/reference/inject.md", "A failed second step"))
     app.await_sizes(1)
 
 
@@ -298,15 +306,14 @@ def test_the_way_back_with_flux(server, tmp_path):
     app.sync(app.inject(app.original))
     app.first()
     app.sync(app.inject(app.original, "--replicas=3"))
-    check_way_back(app, Shell(app, tmp_path), lambda: app.sync(app.inject(app.original)), *fences("docs/reference/inject.md", "A failed second step"))
+    check_way_back(app, Shell(app, tmp_path), lambda: app.sync(app.inject(app.original)))
     app.second("web:2.0")
 
 
 def test_the_way_back_with_kubectl(server, tmp_path):
     app = Repository(server)
     shell, file = Shell(app, tmp_path), tmp_path / "app.yaml"
-    first, _, second = (fence.splitlines()[0] for fence in fences("docs/inject.md", "Convert your Deployment"))
-    rollback, *rest = fences("docs/inject.md", "If the second step fails")[0].splitlines()
+    first, second = map(without_wait, fences("docs/reference/inject.md", "Without the cluster"))
     file.write_text(app.original)
     shell.run(first)
     wait_for(lambda: app.is_rolled_out(1), "the first step", PATIENCE_S, 0.1)
@@ -314,14 +321,46 @@ def test_the_way_back_with_kubectl(server, tmp_path):
 
     shell.run(second)  # with no other change, it needs no second ReplicaSet
     app.await_sizes(3)
-    shell.run("\n".join([rollback, *rest]))
+    shell.run(first)
     app.await_sizes(1)
 
     file.write_text(app.original.replace("web:1.0", "web:broken"))
     shell.run(second)
     file.write_text(app.original)
-    check_way_back(app, shell, lambda: shell.run(rollback), *rest)
+    check_way_back(app, shell, lambda: shell.run(first))
     assert pods[0] in app.settle()
+
+
+def after_first_step(server, folder):
+    """Returns the application, its shell, and the command of the guide."""
+    app = Repository(server)
+    shell, command = Shell(app, folder), without_wait(fences("docs/inject.md", "Convert your Deployment")[1])
+    (folder / "app.yaml").write_text(app.original)
+    app.kubectl("apply", "-f", folder / "app.yaml")
+    app.pod()
+    shell.run(command)
+    app.wrapped_pod()
+    wait_for(lambda: app.is_rolled_out(1), "the first step", PATIENCE_S, 0.1)
+    return app, shell, command
+
+
+def test_one_replica_is_the_way_back_of_the_guide(server, tmp_path):
+    app, shell, command = after_first_step(server, tmp_path)
+    pods = app.settle()
+    (tmp_path / "app.yaml").write_text(app.original.replace("web:1.0", "web:broken"))
+    shell.run(command)
+    wait_for(lambda: len(app.sizes()) == 2, "a second ReplicaSet", PATIENCE_S, 0.1)
+
+    (tmp_path / "app.yaml").write_text(app.original)
+    shell.run(command.replace("--replicas 3", "--replicas 1"))
+    app.await_sizes(1)
+    assert pods[0] in app.settle()
+
+
+def test_outlive_prints_the_commands_of_its_page(server, tmp_path):
+    _, shell, _ = after_first_step(server, tmp_path)
+    printed = shell.run(*fences("docs/outlive.md", "In a cluster"))
+    assert_shown("docs/outlive.md", "commands", printed.replace("web", "reports"))
 
 
 class Release(Repository):
@@ -334,9 +373,8 @@ class Release(Repository):
         self.chart.inject()
         wait_for(lambda: self.is_rolled_out(1), "the first step", PATIENCE_S, 0.1)
 
-        *_, with_helm3, with_helm4 = fences("docs/helm.md", "Convert the release")
-        both_steps = with_helm4 if self.chart.is_4 else with_helm3
-        self.second_step = both_steps[both_steps.index("# The second step"):]
+        with_helm3, _, with_helm4 = fences("docs/helm.md", "Convert the release")
+        self.second_step = without_wait(with_helm4 if self.chart.is_4 else with_helm3)
 
     def fail_second_step(self, flags=""):
         with pytest.raises(RuntimeError, match=r"deadline exceeded|timed out"):
@@ -346,13 +384,21 @@ class Release(Repository):
 @pytest.mark.parametrize("helm", ["helm3", "helm4"])
 def test_the_way_back_with_helm(server, tools, tmp_path, helm):
     app = Release(server, f"{tools}/bin/{helm}", tmp_path)
-    rollback, *rest = fences("docs/helm.md", "If the second step fails")[0].replace("REVISION", "1").splitlines()
     app.fail_second_step()
-    check_way_back(app, app.shell, lambda: app.shell.run(rollback), *rest)
+    check_way_back(app, app.shell, lambda: app.shell.run("helm rollback -n shop reports 1"))
 
     app.chart.write(app.original.replace("web:1.0", "web:2.0"))
     app.chart.inject("--replicas=3")
     wait_for(lambda: app.is_rolled_out(3), "a later upgrade", PATIENCE_S, 0.1)
+
+
+@pytest.mark.parametrize("helm", ["helm3", "helm4"])
+def test_one_replica_is_the_way_back_with_helm(server, tools, tmp_path, helm):
+    app = Release(server, f"{tools}/bin/{helm}", tmp_path)
+    app.fail_second_step()
+    app.shell.run(app.second_step.replace("--replicas=3", "--replicas=1").replace(" --wait", ""))
+    app.settle()
+    wait_for(lambda: app.is_rolled_out(1), lambda: f"one Pod: {app.deployment()['status']}", PATIENCE_S, 0.1)
 
 
 def test_atomic_is_safe_after_a_second_step_with_one_replica(server, tools, tmp_path):

@@ -110,7 +110,8 @@ def celery_beat(place: Place) -> None:
     page.play("Start it", None, "plain")
 
     page.merge("beat.yaml", *page.fences("Decide where the schedule lives", "yaml"))
-    page.play("Convert it", "first-step", None)
+    page.play("Convert it", "first-step")
+    page.play("Convert it", None)
     await_only_ready_pods(place, ALL_PODS)
     page.play("Check the result", "pods", "status", "log")
 

@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 from application import Application, is_ready
+from interop.realserver import REPOSITORY
 from page import PATIENCE_S, Page
 from place import Object, Place, container_of, ensure, pod_of
 from support.process import wait_for
@@ -11,6 +12,20 @@ def await_only_ready_pods(place: Place, count: int) -> None:
     def is_settled() -> bool:
         return [is_ready(pod) and "deletionTimestamp" not in pod["metadata"] for pod in place.pods()] == [True] * count
     wait_for(is_settled, f"{count} ready Pods and no others", PATIENCE_S, 1)
+
+
+def assert_removal_stops(page: Page, removal: str) -> None:
+    """Nothing is deleted or applied if the Deployment has another name, or if its replacement is missing."""
+    def state() -> str:
+        return page.place.kubectl("get", "deployment/reports", "role/reports-leasehold", "lease/reports",
+                                  "-o", "jsonpath={.items[*].metadata['uid', 'generation']}")
+
+    before = state()
+    done = page.run(removal.replace("deployment reports", "deployment other"))
+    ensure(done.returncode != 0 and "(NotFound)" in done.stdout.splitlines()[-1], done.stdout)
+    done = page.run(removal.replace("app.yaml", "missing.yaml").replace("./chart", "./missing"))
+    ensure(done.returncode != 0 and "missing" in done.stdout.splitlines()[-1], done.stdout)
+    ensure(state() == before, f"{before} has become {state()}")
 
 
 def guides(place: Place) -> None:
@@ -25,9 +40,12 @@ def guides(place: Place) -> None:
     place.rolled_out(patience_s=PATIENCE_S)
 
     inject.play("Check first", None)
-    first_step, _, second_step = inject.fences("Convert your Deployment", "sh")
-    inject.play_fence(first_step, "first-step")
-    inject.play_fence(second_step, None)
+    policy, command = inject.fences("Convert your Deployment", "sh")
+    (inject.folder / "deploy").symlink_to(REPOSITORY / "deploy")
+    inject.play_fence(policy, None)
+    inject.play_fence(command, "first-step")
+    await_only_ready_pods(place, 1)
+    inject.play_fence(command, None)
     await_only_ready_pods(place, 3)
     inject.play("Check the result", "status")
     operating.play_fence(operating.fences("Check the setup", "sh")[0], None)
@@ -50,6 +68,7 @@ def guides(place: Place) -> None:
     ensure(place.names() == good, f"the Pods {good} were replaced by {place.names()}")
 
     inject.replace("app.yaml", "reports-worker:1.2", "reports-worker:1.1")
+    assert_removal_stops(operating, *operating.fences("Remove Leasehold", "sh"))
     operating.play("Remove Leasehold", None)
     await_only_ready_pods(place, 1)
     Application(place).ensure_never_two()

@@ -10,7 +10,7 @@ import re
 import subprocess
 from collections.abc import Iterator
 
-from guides import await_only_ready_pods
+from guides import assert_removal_stops, await_only_ready_pods
 from images import STATIC
 from interop.realserver import REPOSITORY
 from page import PATIENCE_S, Page
@@ -39,9 +39,10 @@ class AdminsPage(Page):
         current = "default" if self.helm_version else name
         return super().run("\n".join([
             "set +o pipefail",  # as in a user's shell
+            f"LEASEHOLD_NAMESPACE={current}",
             f'kubectl() {{ {node.programs}/kubectl --cache-dir={node.folder}/kube-cache --as={name} --namespace={current} "$@"; }}',
             f'helm() {{ {node.tools}/bin/helm{self.helm_version} --kube-as-user={name} "$@"; }}',
-            line.replace("-n shop", f"-n {name}")]))
+            re.sub(r"(-n |--namespace=)shop", rf"\g<1>{name}", line)]))
 
 
 class Reader:
@@ -52,7 +53,8 @@ class Reader:
         self.place, self.page = place, AdminsPage(place, "docs/helm.md" if helm_version else guide.name, helm_version)
         offline = Page(place, "docs/reference/inject.md").fences("Check a chart with kubectl" if helm_version else "Check with kubectl", "sh")
         self.check_fence, self.findings_fence, *self.warnings_fences = offline
-        self.first_step, self.way_back, self.second_step = guide.fences("Convert your Deployment", "sh")
+        _, self.command = guide.fences("Convert your Deployment", "sh")
+        [self.removal] = Page(place, "docs/helm.md" if helm_version else "docs/operating.md").fences("Remove Leasehold", "sh")
         self.page.write("app.yaml", guide.fences("Check first", "yaml")[0] + SERVICE, self.add_server)
         if helm_version:
             self.install_chart(prints_namespace=helm_version == 4)
@@ -198,7 +200,8 @@ def preflight_stops_a_conversion(place: Place) -> None:
 def preflight_of_a_converted_workload(place: Place) -> None:
     """The leader keeps its term and its Role. A check that has passed earlier does not let a later one pass."""
     reader = Reader(place)
-    reader.page.play_fence(reader.first_step, None)
+    first_step, second_step = Page(place, "docs/reference/inject.md").fences("Without the cluster", "sh")
+    reader.page.play_fence(first_step, None)
     wait_for(lambda: place.field("deployment/reports", "{.status.availableReplicas}") == "1", "an available Pod", PATIENCE_S, 1)
     wait_for(lambda: "pod-deletion-cost" in place.field(f"pod/{place.holder()}", "{.metadata.annotations}"), "the leader's notices", PATIENCE_S, 1)
     term = place.lease()["spec"]["acquireTime"]
@@ -210,6 +213,9 @@ def preflight_of_a_converted_workload(place: Place) -> None:
         reader.page.play_fence(reader.findings_fence, None)
     ensure(place.lease()["spec"]["acquireTime"] == term, f"the term has ended: {place.lease()}")
 
+    reader.page.play_fence(second_step, None)
+    await_only_ready_pods(place, 3)
+
 
 def preflight_with_helm(place: Place, version: int) -> None:
     reader = Reader(place, version)
@@ -220,11 +226,17 @@ def preflight_with_helm(place: Place, version: int) -> None:
     reader.page.play("Check first", None)
 
     (reader.page.folder / "deploy").symlink_to(REPOSITORY / "deploy")
-    helm3, helm4 = reader.page.fences("Convert the release", "sh")
-    for step, replicas in zip(re.split(r"(?=# The second step)", helm3 if version == 3 else helm4), (1, 3), strict=True):
-        reader.page.play_fence(step, None)
-        place.rolled_out(patience_s=PATIENCE_S)
+    helm3, plugin, helm4 = reader.page.fences("Convert the release", "sh")
+    if version == 4:
+        reader.page.play_fence(plugin, None)
+    for replicas in 1, 3:
+        reader.page.play_fence(helm3 if version == 3 else helm4, None)
         await_only_ready_pods(place, replicas)
+
+    assert_removal_stops(reader.page, reader.removal)
+    reader.page.play_fence(reader.removal, None)
+    await_only_ready_pods(place, 1)
+    ensure("leasehold" not in place.field("service/reports", "{.spec.selector}"), "the Service still selects the leader")
 
 
 def preflight_with_helm3(place: Place) -> None:
@@ -238,16 +250,16 @@ def preflight_with_helm4(place: Place) -> None:
 def way_back(place: Place) -> None:
     """With a manifest of the user, and with one from the cluster."""
     reader = Reader(place)
-    save, steps = Page(place, "docs/reference/inject.md").fences("Without a manifest", "sh")
+    save, from_cluster, _ = Page(place, "docs/reference/inject.md").fences("Without a manifest", "sh")
     reader.page.play_fence(save, None)
-    for file, first_step in ("app.yaml", reader.first_step), ("original.yaml", steps):
+    for file, first_step in ("app.yaml", reader.command), ("original.yaml", from_cluster):
         old = place.names()
-        done = reader.run(first_step.splitlines()[0], "--image 127.0.0.1:1/leasehold:1")
+        done = reader.run(first_step.split("&&")[0], "--image 127.0.0.1:1/leasehold:1")
         ensure(done.returncode == 0, done.stdout)
         wait_for(lambda old=old: place.names() and not old & place.names(), "a new Pod in place of the old one", PATIENCE_S, 1)
         ensure("leasehold.dev/leader" in place.field("service/reports", "{.spec.selector}"), "the Service is unchanged")
 
-        reader.page.play_fence(reader.way_back.replace("app.yaml", file), None)
+        reader.page.play_fence(reader.removal.replace("app.yaml", file), None)
         place.rolled_out(patience_s=PATIENCE_S)
         reader.await_answers()
     reader.client.ended.set()
@@ -256,21 +268,21 @@ def way_back(place: Place) -> None:
 def without_a_manifest(place: Place) -> None:
     """The second step is refused until the first is done. The saved file undoes both."""
     reader = Reader(place)
-    save, steps = Page(place, "docs/reference/inject.md").fences("Without a manifest", "sh")
+    save, first_step, second_step = Page(place, "docs/reference/inject.md").fences("Without a manifest", "sh")
     reader.page.play_fence(save, None)
-    get = steps.split(" | ")[0]
+    get = first_step.split(" | ")[0]
     [check] = reader.page.fences("Check first", "sh")
     reader.page.play_fence(f"{get} | {check.replace(' app.yaml', '')}", None)
-    done = reader.page.run(steps.splitlines()[-1])
+    done = reader.page.run(second_step)
     ensure(done.returncode != 0 and "may still have unconverted Pods" in done.stdout, done.stdout)
     ensure(place.field("deployment/reports", "{.spec.replicas}") == "1", "the Deployment has got more Pods")
 
-    reader.page.play_fence(steps, None)
+    reader.page.play_fence(first_step, None)
+    reader.page.play_fence(second_step, None)
     await_only_ready_pods(place, 3)
     reader.await_answers()
 
-    removal = Page(place, "docs/operating.md").fences("Remove Leasehold", "sh")[0]
-    reader.page.play_fence(removal.replace("app.yaml", "original.yaml"), None)
+    reader.page.play_fence(reader.removal.replace("app.yaml", "original.yaml"), None)
     await_only_ready_pods(place, 1)
     reader.await_answers()
     reader.client.ended.set()
