@@ -16,7 +16,7 @@ from collections.abc import Callable
 from world import VERSIONS
 
 HERE = pathlib.Path(__file__).resolve().parent
-PARTS = ("judges", "abi", "surface", "programs", "packages", "handover", "files", "jobs", "manifests", "rollouts", "shards")
+PARTS = ("judges", "abi", "surface", "programs", "packages", "handover", "files", "jobs", "manifests", "live_check", "rollouts", "shards")
 WAIT = ("handover", "files", "jobs", "manifests", "rollouts", "shards")
 
 
