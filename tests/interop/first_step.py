@@ -11,10 +11,11 @@ import shlex
 import subprocess
 
 import pytest
+from interop.controllers import controller_manager
 from interop.inject import Application, run_inject
 from interop.realserver import REPOSITORY, RealServer
 from interop.stay_wrapped import Chart
-from support.process import die_with_parent, wait_for
+from support.process import wait_for
 
 CONTROLLERS = "deployment,replicaset,statefulset,replicationcontroller,resourcequota"
 PATIENCE_S = 90
@@ -46,15 +47,9 @@ def tools():
 
 
 @pytest.fixture(scope="module")
-def server(tools):
-    with RealServer() as real, open(real.folder / "controllers.log", "w") as log:
-        words = f"--kubeconfig={real.kubeconfig()}", f"--controllers={CONTROLLERS}", "--leader-elect=false", "--secure-port=0", "--kube-api-qps=200"
-        command = f"{tools}/bin/kube-controller-manager", *words
-        with subprocess.Popen(command, stdout=log, stderr=log, preexec_fn=die_with_parent) as manager:  # noqa: PLW1509
-            try:
-                yield real
-            finally:
-                manager.kill()
+def server():
+    with RealServer() as real, controller_manager(real, CONTROLLERS):
+        yield real
 
 
 class App(Application):
