@@ -136,7 +136,8 @@ class Result:
     def __init__(self, done):
         self.status, self.stderr, self.lines = done.returncode, done.stderr, done.stdout.splitlines()
         self.text = done.stdout + done.stderr
-        self.findings = [line for line in self.lines if re.match(r"(warn|fail)  (?!verdict)", line)]
+        self.findings = [line for line in self.lines if re.match(r"(warn|fail)  (?!verdict|new:)", line)]
+        self.finds_no_workload = any(line.startswith("warn  new:") for line in self.lines)
 
     def expect(self, *patterns):
         """Each pattern matches one finding, and there is no other. Each finding has a remedy."""
@@ -487,14 +488,14 @@ def test_an_old_server_has_no_releaser(here):
     here.check([WEB]).expect()
 
 
-# Each leaves exactly the room for three Pods in place of the one that runs.
-@pytest.mark.parametrize("key, hard, used", [("pods", "10", "8"), ("limits.cpu", "10", "8700m"), ("cpu", "10", "8700m")])
+# Each leaves exactly the room for three Pods and the surge of a rollout, in place of the one that runs.
+@pytest.mark.parametrize("key, hard, used", [("pods", "10", "7"), ("limits.cpu", "10", "8100m"), ("cpu", "10", "8100m")])
 def test_room_for_the_second_step(here, key, hard, used):
     here.add(SIZED, running_pod(SIZED))
     here.add_quota({key: hard}, {key: used})
     here.check([SIZED], GOAL).expect()
     here.set_status(named("ResourceQuota", name="budget"), used={key: used})  # the check's Pod was counted
-    here.check([SIZED], "--replicas=4").expect(f"warn  standbys: ResourceQuota budget has no room for 4 Pods of web; raise its {key} of 10")
+    here.check([SIZED], "--replicas=4").expect(f"warn  standbys: ResourceQuota budget has no room for 4 Pods of web and one more .*; raise its {key} of 10")
 
 
 # ---- the dry run ----------------------------------------------------------------------------------------------------
@@ -548,13 +549,15 @@ def next_step(here, *options):
     method, body = here.dry_runs()["deployments"]
     assert set(here.dry_runs()) == {"deployments", "services"}
     is_first = "type: Recreate" in body
-    assert ("first step" in result.lines[-2]) == is_first and ("--replicas" in result.lines[-1]) != is_first, result.text
+    assert ("first step" in result.lines[-2]) == is_first and "inject --live" in result.lines[-1], result.text
+    assert ("--replicas" in result.lines[-1]) == (bool(options) or not is_first), result.text
+    assert result.finds_no_workload == (method == "POST"), result.text
     return method, "first" if is_first else int(re.search(r"^  replicas: (\d+)", body, re.MULTILINE)[1])
 
 
 def test_the_workload_in_the_cluster_decides_the_next_step(here):
     assert next_step(here) == ("POST", "first")
-    assert next_step(here, GOAL) == ("POST", 3)
+    assert next_step(here, GOAL) == ("POST", "first")
 
     here.add(WEB, service())
     assert next_step(here, GOAL) == ("PUT", "first")
@@ -617,6 +620,7 @@ def test_a_stateful_set(here):
 
 
 def test_outlive_gets_its_page_since_one_command_is_not_enough(here):
+    here.convert(WEB)
     assert here.check([WEB], GOAL, "--outlive=1h").lines[-1] == "Next is the second step, with --replicas 3: see docs/outlive.md"
 
 
@@ -636,7 +640,7 @@ def test_the_printed_command_does_the_step(here):
     words = ["sh", "-c", "echo 'a b' $HOME; web"]
     result = here.check([WEB], GOAL, "--lease-dur", "20s", "--check=test -e '/a b'", "--no-sidecar", "--", *words, file="my app.yaml").expect()
     environment = {**here.environment(), "LEASEHOLD_NAMESPACE": "ignored", "KUBECONFIG": str(here.folder / "direct")}
-    (here.folder / "direct").write_text(here.server.kubeconfig(RESTRICTED).read_text().replace("namespace: default", f"namespace: {here.name}"))
+    (here.folder / "direct").write_text(here.server.kubeconfig(RESTRICTED).read_text().replace("- name: real\n  context:", "- name: here\n  context:"))
     subprocess.run(result.lines[-1], shell=True, cwd=here.folder, env=environment, check=True)
 
     spec = here.get(WEB)["spec"]
