@@ -67,12 +67,14 @@ class Kubelet:
         self.pods: dict[str, dict[str, Any]] = collections.defaultdict(dict)  # by namespace and uid
         self.peaks: dict[str, set[str]] = collections.defaultdict(set)
         self.ending: set[str] = set()
+        self.is_closed = False
         self.connection = server.connect(timeout_s=None)
         self.connection.request("GET", "/api/v1/pods?watch=true&timeoutSeconds=86400", headers=server.headers())
         self.thread = threading.Thread(target=self.watch, args=[self.connection.getresponse()])
         self.thread.start()
 
     def close(self) -> None:
+        self.is_closed = True
         self.connection.sock.shutdown(socket.SHUT_RD)
         self.thread.join()
         self.connection.close()
@@ -80,6 +82,8 @@ class Kubelet:
     def watch(self, lines: Iterable[bytes]) -> None:
         """The events arrive in the order of the writes, so no overlap is too short to be counted."""
         for line in lines:
+            if self.is_closed:  # the rest is not decrypted
+                return
             event = json.loads(line)
             pod = event["object"]
             namespace, uid = pod["metadata"]["namespace"], pod["metadata"]["uid"]

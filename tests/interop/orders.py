@@ -240,7 +240,7 @@ def test_the_slip_does_harm_without_live(kubelet: Kubelet, slip: str) -> None:
 @pytest.mark.parametrize(("tool", "kind"), [("kubectl", "StatefulSet"), ("helm3", "Deployment")])
 def test_the_policy_stops_each_bypass(kubelet: Kubelet, staging: dict[str, str], tool: str, kind: str) -> None:
     order = Order(User(kubelet, tool, kind), staging[kind], has_policy=True)
-    order.play(["skip_step", "settle", *CONVERSION, "original", "undo", "settle"])
+    order.play(["skip_step", "settle", *CONVERSION, "undo", "update", "original", "settle"])
     assert sum("leasehold-stay-wrapped" in command for command in order.user.history) == len(["skip_step", "original", "undo"]), order.user.story()
     order.recover()
 
@@ -254,11 +254,21 @@ def pytest_generate_tests(metafunc: Any) -> None:
         metafunc.parametrize("seed", range(first, first + metafunc.config.option.orders))
 
 
-def test_a_random_order(kubelet: Kubelet, staging: dict[str, str], seed: int) -> None:
+def play_seed(order_class: type[Order], kubelet: Kubelet, staging: dict[str, str], seed: int) -> Order:
     """Six seeds in a row have each tool with each kind."""
     chance = random.Random(seed)
     tool, kind = TOOLS[seed % len(TOOLS)], KINDS[seed % len(KINDS)]
-    order = Order(User(kubelet, tool, kind), staging[kind], has_policy=chance.choice([False, True]))
+    order = order_class(User(kubelet, tool, kind), staging[kind], has_policy=chance.choice([False, True]))
     order.play(CONVERSION[:chance.randint(0, len(CONVERSION))])
     order.play(chance.choices(list(WEIGHTS), list(WEIGHTS.values()), k=MOVES_IN_AN_ORDER))
-    order.recover()
+    return order
+
+
+def test_a_random_order(kubelet: Kubelet, staging: dict[str, str], seed: int) -> None:
+    play_seed(Order, kubelet, staging, seed).recover()
+
+
+def test_random_orders_do_harm_without_live(kubelet: Kubelet, staging: dict[str, str]) -> None:
+    with pytest.raises(HarmError, match="two workers"):
+        for seed in 2, 3, 5:  # of the default seeds, 0 only loses its standbys
+            play_seed(OrderWithoutLive, kubelet, staging, seed)
