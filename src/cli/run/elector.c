@@ -488,6 +488,7 @@ struct elector_orders elector_on_message(struct elector *x, const struct supervi
         on_work_stopped(x, m);
         break;
     case SUPERVISOR_WORK_PREPARED: /* it can come after TURN_READ */
+        x->has_announced = true;
         if (x->warm == WARM_LOADING)
             x->warm = WARM_PREPARED;
         break;
@@ -532,7 +533,7 @@ static void report_health(struct elector *x)
                                      .is_held_back = x->is_held_back };
     for (size_t i = 0; i < x->config->group_count; i++) { /* some may have closed while the worker stops */
         rollout_set_worker(x->elections[i], worker);
-        warm_set_loading(x->elections[i], worker.loads, x->config->announces);
+        warm_set_loading(x->elections[i], worker.loads, x->config->announces, x->has_announced);
     }
 }
 

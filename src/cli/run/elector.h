@@ -83,6 +83,7 @@ struct elector {
     bool has_exited;                 /* CMD has ended by itself, but processes that it left behind keep the term going */
     enum work_state work;
     enum warm_state warm;
+    bool has_announced; /* this program of --warm or an earlier one has announced that it is prepared */
 
     /* The health of the worker. */
     struct vitals vitals;

@@ -4,7 +4,7 @@
 #include "service/features/rollout.h"
 #include "service/group.h"
 
-enum { SILENT_SHARE = 8 }; /* a program that need not announce itself may be prepared, so it waits only this part of the retry period */
+enum { SILENT_SHARE = 8 }; /* a program that has never announced itself may be prepared, so it waits only this part of the retry period */
 
 void service_attach_run(leasehold_service *s, struct once_every *tick, struct rollout *rollout)
 {
@@ -13,14 +13,15 @@ void service_attach_run(leasehold_service *s, struct once_every *tick, struct ro
     s->rollout = rollout;
 }
 
-void warm_set_loading(leasehold_group *g, bool loads, bool announces)
+void warm_set_loading(leasehold_group *g, bool loads, bool announces, bool has_announced)
 {
     BUG_UNLESS(mutex_lock(g->mutex) == 0);
     struct election_settings settings = *election_settings(&g->election);
     bool wait_ends = settings.loading_delay_ns && !loads;
-    settings.loading_delay_ns = loads ? settings.retry_period_ns / (announces ? 1 : SILENT_SHARE) : 0;
+    bool yields = loads && (announces || has_announced);
+    settings.loading_delay_ns = loads ? settings.retry_period_ns / (yields ? 1 : SILENT_SHARE) : 0;
     g->awaits_program = loads && announces;
-    settings.work_is_loading = g->awaits_program && !rollout_lacks_proof(g); /* if it yielded on trial, the trial would count as failed */
+    settings.work_is_loading = yields && !rollout_lacks_proof(g); /* if it yielded on trial, the trial would count as failed */
     election_set_settings(&g->election, &settings);
     if (wait_ends && g->lock) {
         group_set_timer(g, &g->timer, 0);

@@ -30,8 +30,9 @@ void rollout_set_worker(leasehold_group *g, struct rollout_worker worker);
 
 /* ---- --warm ---- */
 
-/* While the program loads, others go first at a free lock. If it `announces` the end of that, takeovers and readiness wait, too. */
-void warm_set_loading(leasehold_group *g, bool loads, bool announces);
+/* While the program loads, others go first at a free lock. If it `announces` the end of that, takeovers and readiness wait, too.
+ * They do not if only an earlier program `has_announced`, because they would wait forever for a silent one. */
+void warm_set_loading(leasehold_group *g, bool loads, bool announces, bool has_announced);
 
 /* ---- --label-pod ---- */
 
