@@ -13,12 +13,13 @@ static const char *const fault_names[MODEL_FAULTS] = { "loss",     "late",  "twi
 static const char usage[] = "usage: leasehold-model [--candidates N] [--horizon TICKS] [--faults N] [--menu loss,late,twice,freeze,crash,"
                             "resign,delete,shorten,lengthen,clear,restore,deploy,cut,name,withdraw,note]\n"
                             "                       [--same-identity] [--mixed] [--slow] "
-                            "[--outlive] [--evidence] [--cut-off] [--lengthen] [--local-lock] [--skew] [--jitter] [--authors] "
+                            "[--outlive] [--plain] [--evidence] [--cut-off] [--lengthen] [--local-lock] [--skew] [--jitter] [--authors] "
                             "[--distinct] [--states-max N] [--states-min N]\n"
                             "A tick is half a second. A kind of fault in the menu may happen --faults times, all kinds together as often;\n"
                             "with a 1 after its name, as in cut1, it may happen once;\n"
                             "--mixed: the last one's lease is twice as long as the others';\n"
                             "--outlive: work may outlive an outage, by the promises of heirs, for two leases;\n"
+                            "--plain: with --outlive, the last candidate lacks that option;\n"
                             "--evidence: with --outlive, a withdrawn seat or term shortens the wait;\n"
                             "--cut-off: with --outlive, the first leader has one heir, and stays cut off;\n"
                             "--lengthen: with --outlive, the server was slow, so terms begin with a lease that is 2 s longer;\n"
@@ -125,6 +126,8 @@ static bool take(int argc, char **argv, struct run *run)
             run->set.mixed = true;
         } else if (strcmp(argv[i], "--outlive") == 0) {
             run->set.outlive = true;
+        } else if (strcmp(argv[i], "--plain") == 0) {
+            run->set.plain = true;
         } else if (strcmp(argv[i], "--evidence") == 0) {
             run->set.evidence = true;
         } else if (strcmp(argv[i], "--cut-off") == 0) {

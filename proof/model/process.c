@@ -19,6 +19,11 @@ int64_t model_clock(const struct model_settings *set, const struct model_state *
     return begin_ns + (int64_t)s->tick * TICK_MS * ms_ns / 100 * percent;
 }
 
+bool model_is_plain(const struct model_settings *set, int who)
+{
+    return set->plain && who == set->candidates - 1;
+}
+
 void model_work_end(struct model_work *work)
 {
     if (!work->running)
@@ -113,11 +118,14 @@ void model_process_begin(const struct model_settings *set, struct model_state *s
     struct election_settings settings = set->election;
     if (set->mixed && who == set->candidates - 1)
         settings.lease_duration_ns = settings.judged_lease_ns = 2 * settings.lease_duration_ns;
+    if (model_is_plain(set, who))
+        settings.outlive_ns = 0;
     election_init(&p->e, &settings, ELECTION_ROLE_CANDIDATE, name, ++s->nonces << 16, longest);
     p->e.requests.was_late = set->lengthen;
-    p->witness = (struct witness){
-        .nonce = p->e.nonce, .lease_ns = settings.lease_duration_ns, .rate_error_ppm = settings.rate_error_ppm, .outlives = set->outlive
-    };
+    p->witness = (struct witness){ .nonce = p->e.nonce,
+                                   .lease_ns = settings.lease_duration_ns,
+                                   .rate_error_ppm = settings.rate_error_ppm,
+                                   .outlives = settings.outlive_ns > 0 };
     if (set->local_lock && !lock_is_held(&before))
         claim(p);
     model_step(set, s, who, &(struct election_event){ .kind = ELECTION_BEGIN }, false);

@@ -6,6 +6,14 @@
 
 #include <string.h>
 
+/* A candidate without the option is no heir. In its place, the leader can name an heir outside of the model, which always promises and
+ * never reaches the server. A third process would multiply the states. */
+static uint64_t seat_at(const struct model_settings *set, const struct model_state *s, int place)
+{
+    static const uint64_t outside = UINT64_C(0xff) << 16;
+    return model_is_plain(set, place) ? outside : s->process[place].e.seat;
+}
+
 static bool is_asked(const struct model_process *leader, uint64_t nonce)
 {
     for (int i = 0; i < RECORD_HEIRS_MAX; i++)
@@ -29,7 +37,7 @@ static void name(const struct model_settings *set, const struct model_state *s, 
     memset(heirs, 0, RECORD_HEIRS_MAX * sizeof *heirs);
     for (int i = 0; i < set->candidates; i++)
         if ((which >> i & 1) && i != who && s->process[i].alive && count < (set->cut_off ? 1 : RECORD_HEIRS_MAX))
-            heirs[count++] = s->process[i].e.seat;
+            heirs[count++] = seat_at(set, s, i);
 }
 
 int promises_moves(const struct model_settings *set, const struct model_state *s, int who, bool may_be_late, bool may_name,
@@ -39,12 +47,12 @@ int promises_moves(const struct model_settings *set, const struct model_state *s
     bool leads = p->e.state == ELECTION_LEADER;
     uint64_t heirs[RECORD_HEIRS_MAX];
     int count = 0;
-    if (!set->outlive || !p->alive || p->frozen)
+    if (!p->e.settings.outlive_ns || !p->alive || p->frozen)
         return 0;
     for (int i = 0; i < set->candidates; i++) {
         const struct model_process *x = &s->process[i];
-        bool may_ask =
-            leads && x->alive && !x->frozen && is_asked(p, x->e.seat) && !has_promised(p, i, x->e.seat, model_clock(set, s, who));
+        uint64_t seat = seat_at(set, s, i);
+        bool may_ask = leads && x->alive && !x->frozen && is_asked(p, seat) && !has_promised(p, i, seat, model_clock(set, s, who));
         for (int late = 0; may_ask && late <= may_be_late; late++)
             moves[count++] =
                 (struct model_move){ .kind = late ? MOVE_PROMISE_LATE : MOVE_PROMISE, .who = (uint8_t)who, .whom = (uint8_t)i };
@@ -79,9 +87,11 @@ void promises_hear(const struct model_settings *set, struct model_state *s, int 
 void promises_make(const struct model_settings *set, struct model_state *s, int who, int whom)
 {
     struct model_process *p = &s->process[who];
-    model_step(set, s, whom, &(struct election_event){ .kind = ELECTION_PROMISE_WANTED, .nonce = p->e.nonce }, false);
-    if (!s->promised)
-        return;
+    if (!model_is_plain(set, whom)) {
+        model_step(set, s, whom, &(struct election_event){ .kind = ELECTION_PROMISE_WANTED, .nonce = p->e.nonce }, false);
+        if (!s->promised)
+            return;
+    }
     p->promise_ns[whom] = model_clock(set, s, who);
-    p->promise_seat[whom] = s->process[whom].e.seat;
+    p->promise_seat[whom] = seat_at(set, s, whom);
 }

@@ -105,6 +105,7 @@ struct model_settings {
     bool lengthen;      /* with outlive: each process begins as if the server had been too slow for its lease */
     bool mixed;         /* the last candidate has twice the lease duration of the others */
     bool outlive;       /* work may outlive an outage, see promises.c */
+    bool plain;         /* with outlive: the last candidate lacks that option */
     bool evidence;      /* withdrawals shorten the long wait, see evidence.c */
     bool cut_off;       /* the first leader has one heir, and is cut off from the server for ever */
     bool skew;          /* the clock of the first candidate runs at another rate than the others, as far as the settings allow */
@@ -165,6 +166,8 @@ typedef const char *model_verdict;
 
 /* process.c: one process, driven as the service drives it. */
 int64_t model_clock(const struct model_settings *set, const struct model_state *s, int who);
+/* Returns true if this candidate lacks the option outlive, which the others have. */
+bool model_is_plain(const struct model_settings *set, int who);
 /* Steps with `event`. Returns whether the step asked for a random delay. */
 bool model_step(const struct model_settings *set, struct model_state *s, int who, const struct election_event *event, bool shortest);
 void model_process_begin(const struct model_settings *set, struct model_state *s, int who);

@@ -256,9 +256,17 @@ static void draw_setup(const struct menu *menu, struct prng *random, struct setu
         ret->settings.outlive_ns = menu->rollouts ? ROLLOUTS_OUTLIVE : draw_outlive(random, ret->settings.lease_duration_ns);
 }
 
+/* Whole services differ only in the option outlive, as in a rollout that switches it on or off. */
+static void mix_services(struct world *w, struct prng *random)
+{
+    for (int i = 0; i < SIM_SETTINGS; i++)
+        if (prng_chance(random, WITHOUT_OPTION_CHANCE))
+            w->settings[i].outlive_ns = 0;
+}
+
 static void mix_settings(struct world *w, struct prng *random)
 {
-    for (int i = 0; i < SIM_SETTINGS && w->setup.depth != DEPTH_BYTES && w->menu.has[MENU_MIXED]; i++) {
+    for (int i = 0; i < SIM_SETTINGS; i++) {
         struct election_settings s = menu_settings(random, w->menu.shared);
         if (s.rate_error_ppm != w->setup.settings.rate_error_ppm)
             continue; /* all candidates assume the same rate error */
@@ -321,7 +329,10 @@ int world_run(struct world *w, uint64_t seed, const struct menu *allowed)
     if (menu.rollouts)
         narrow_for_pods(&menu, &random);
     begin(w, seed, &setup, &menu);
-    mix_settings(w, &random);
+    if (menu.has[MENU_MIXED] && setup.depth == DEPTH_BYTES)
+        mix_services(w, &random);
+    else if (menu.has[MENU_MIXED])
+        mix_settings(w, &random);
     fault_install(w);
     if (menu.rollouts)
         pods_begin(w);

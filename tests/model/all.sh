@@ -30,6 +30,8 @@ search --outlive --evidence --authors --horizon 10 --faults 1 --menu crash --loc
 search --outlive --evidence --authors --horizon 8 --faults 2 --menu withdraw1,note1
 search --outlive --evidence --authors --horizon 3 --faults 3 --menu withdraw1,note1,late1
 search --outlive --evidence --authors --horizon 8 --faults 1 --menu withdraw --cut-off --candidates 3
+# A candidate without --outlive, while the leader loses its heir and the server.
+search --outlive --plain --authors --horizon 12 --faults 2 --menu name1,cut1
 # The lease for a slow server, and the way back to the usual one.
 search --outlive --lengthen --authors --horizon 8 --faults 1 --menu cut
 search --outlive --lengthen --authors --horizon 12 --faults 1 --menu loss
