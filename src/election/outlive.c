@@ -33,7 +33,7 @@ void outlive_mark(struct election *e, enum election_purpose purpose, bool may_ap
 
 void outlive_wait(const struct election *e, const struct record *r, int64_t lease_ns, struct election_wait *ret)
 {
-    if (!e->settings.outlive_ns || (!r->mark.heir_lease_ms && !e->observed.record.mark.heir_lease_ms))
+    if (!r->mark.heir_lease_ms && !e->observed.record.mark.heir_lease_ms)
         return;
 
     /* Only the newest record can be replaced, so the leases of earlier ones do not count. But the first record after a deletion may come

@@ -16,7 +16,7 @@
 
 /* A term needs a promise within the renew deadline, and this takes two messages of the standby. So a few can get lost. */
 enum { MESSAGES_IN_A_DEADLINE = 8 };
-enum { SILENT_INTERVALS = 3 };
+enum { SILENT_INTERVALS = 3, SILENT_MESSAGES = 4 };
 
 static void tell(const struct heirs *h, const char *to, struct heir_message *m)
 {
@@ -109,6 +109,13 @@ static void note_promise(leasehold_group *g, const struct election_update *u, in
 
 /* ---- a leader ---- */
 
+/* Returns for how long an heir may send no new promise. With a long lease, its messages are much rarer than our renewals. */
+static int64_t silence_ns(const struct heirs *h)
+{
+    const struct election_settings *s = election_settings(&h->group->election);
+    return time_max(SILENT_INTERVALS * s->renew_interval_ns, SILENT_MESSAGES * s->renew_deadline_ns / MESSAGES_IN_A_DEADLINE);
+}
+
 static struct known *find_known(struct heirs *h, uint64_t nonce)
 {
     struct known *oldest = NULL;
@@ -139,7 +146,7 @@ static bool inherits_slot(const struct heirs *h, uint64_t nonce)
 static int rank(const struct heirs *h, const struct known *k, int64_t now_ns, const uint64_t chosen[RECORD_HEIRS_MAX])
 {
     const struct election *e = &h->group->election;
-    if (!k->nonce || outlive_names(chosen, k->nonce) || now_ns - k->heard_ns > SILENT_INTERVALS * election_settings(e)->renew_interval_ns)
+    if (!k->nonce || outlive_names(chosen, k->nonce) || now_ns - k->heard_ns > silence_ns(h))
         return 0;
     if (withdrawals_know(h->group, k->nonce))
         return 0;
@@ -191,9 +198,14 @@ static bool needs_promises(const leasehold_group *g)
 static void on_message(struct heirs *h, const char *from, const struct heir_message *m)
 {
     struct known *k = find_known(h, m->from);
-    /* It is able to take over, and has promised. While we cannot reach the server either, it is none the worse for that. */
-    if ((m->is_able && m->echo.boot_ns) || election_failures(&h->group->election))
-        k->heard_ns = service_now(h->group->service).boot_ns;
+    int64_t now_ns = service_now(h->group->service).boot_ns;
+    /* A standby that gets no answers repeats its last promise. We may have forgotten that one, if there are many standbys. */
+    bool has_new_promise = m->echo.boot_ns > k->promised_ns && now_ns - m->echo.boot_ns <= silence_ns(h);
+    k->promised_ns = time_max(k->promised_ns, m->echo.boot_ns);
+
+    /* While we cannot reach the server either, it is none the worse for being unable to take over. */
+    if ((m->is_able && has_new_promise) || election_failures(&h->group->election))
+        k->heard_ns = now_ns;
     k->place = m->place;
     k->zone = m->zone;
     memcpy(k->identity, m->identity, sizeof k->identity);

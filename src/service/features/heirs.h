@@ -3,7 +3,7 @@
  *
  * A standby sends a message to the leader every second or so. The leader answers at once, with the time on its clock. The standby promises
  * to wait from then on, and its next message brings this time back: so the leader knows that the promise is at least as old. A standby that
- * has said lately that it is able to take over can become an heir.
+ * has promised lately, and is able to take over, can become an heir.
  *
  * If the leader is asked to hand over and cannot reach the server, a standby that knows this promises nothing more. */
 #ifndef LEASEHOLD_SERVICE_FEATURES_HEIRS_H

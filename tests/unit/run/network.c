@@ -133,7 +133,7 @@ void network_step(struct stage *s)
 {
     for (int i = 0; i < s->datagram_count; i++)
         for (struct copy *c = s->copies; c < s->copies + STAGE_COPIES_MAX; c++)
-            if (reaches_peers(c))
+            if (reaches_peers(c) && !c->is_deaf_to_peers)
                 heirs_receive(c->elector.service, ADDRESS, s->datagrams[i].text, s->datagrams[i].size);
     s->datagram_count = 0;
 

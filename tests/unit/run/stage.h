@@ -39,6 +39,7 @@ struct copy {
     int64_t wall_offset_ns;     /* its wall clock is ahead of the server's by this */
     bool is_cut_from_server;    /* requests and watches get no answer */
     bool is_cut_from_peers;     /* datagrams are lost */
+    bool is_deaf_to_peers;      /* only those to it are lost */
     bool is_keeper_stalled;     /* as by SIGSTOP */
     bool is_elector_stalled;    /* the same, so it is also cut from the server and its peers */
     const char *forbidden_lock; /* the server answers requests for this lock with 403; NULL: none */

@@ -22,7 +22,7 @@ enum { OWN_PLACE = SCRIPT_PLACE, B = 0xb0b0000, C = 0xca70000, D = 0xda70000 };
 static struct script *w;
 static leasehold_group *g;
 static struct call *watch;
-static const leasehold_time once = { 1, 1, 0 }; /* an old promise */
+static const leasehold_time once = { 1, 1, 0 }; /* any time of another candidate */
 static bool is_able = true;                     /* of the candidates that send us messages */
 static uint64_t zone;                           /* the same */
 
@@ -225,12 +225,12 @@ static void test_a_leader_names_heirs_on_other_machines_first(void **state)
     assert_non_null(strstr(put->body, "10.0.0.1:4041"));
     script_answer(w, put, 200, script_stored(put, 11));
     script_event(w, LEASEHOLD_EVENT_STARTED_LEADING);
-    receive(B, "10.0.0.2:1", OWN_PLACE, time, once);
+    receive(B, "10.0.0.2:1", OWN_PLACE, time, w->now);
     assert_string_equal(w->told_to, "10.0.0.2:1");
     assert_int_equal(told().echo.raw_ns, time.raw_ns);
     assert_int_equal(told().time.boot_ns, w->now.boot_ns);
-    receive(C, "10.0.0.3:1", OWN_PLACE + 1, time, once);
-    receive(D, "10.0.0.4:1", OWN_PLACE + 2, time, once);
+    receive(C, "10.0.0.3:1", OWN_PLACE + 1, time, w->now);
+    receive(D, "10.0.0.4:1", OWN_PLACE + 2, time, w->now);
     script_advance(w, 3400);
     put = script_take(w, "PUT", "/leases/g");
     assert_non_null(strstr(put->body, "000000000ca70000"));
@@ -256,11 +256,11 @@ static void test_a_leader_names_heirs_in_other_places_first(void **state)
     struct call *put = script_take(w, "PUT", "/leases/g");
     script_answer(w, put, 200, script_stored(put, 11));
     script_event(w, LEASEHOLD_EVENT_STARTED_LEADING);
-    receive(B, "10.0.0.2:1", 1, once, once);
+    receive(B, "10.0.0.2:1", 1, once, w->now);
     zone = told().zone;
-    receive(C, "10.0.0.3:1", 2, once, once);
+    receive(C, "10.0.0.3:1", 2, once, w->now);
     zone++;
-    receive(D, "10.0.0.4:1", 3, once, once);
+    receive(D, "10.0.0.4:1", 3, once, w->now);
     zone = 0;
     assert_int_equal(election_wanted_heirs(&g->election)[0], D);
 
@@ -268,11 +268,25 @@ static void test_a_leader_names_heirs_in_other_places_first(void **state)
     char address[HEIR_ADDRESS_MAX];
     for (int i = 0; i <= HEIR_STANDBYS_MAX; i++) {
         snprintf(address, sizeof address, "%0*d", HEIR_ADDRESS_MAX - 1, i);
-        receive(B, address, 1, once, once);
+        receive(B, address, 1, once, w->now);
     }
     struct heir_message last = told();
     assert_string_equal(last.standbys.at[0], address);
     assert_int_equal(last.standbys.at[HEIR_STANDBYS_MAX - 1][HEIR_ADDRESS_MAX - 2], '1');
+    end();
+}
+
+static void test_an_old_promise_makes_no_heir(void **state)
+{
+    (void)state;
+    begin(0);
+    struct call *put = script_take(w, "PUT", "/leases/g");
+    script_answer(w, put, 200, script_stored(put, 11));
+    script_event(w, LEASEHOLD_EVENT_STARTED_LEADING);
+    receive(B, "10.0.0.2:1", 1, once, time_after(w->now, -11 * NS_PER_S));
+    assert_int_equal(election_wanted_heirs(&g->election)[0], 0);
+    receive(B, "10.0.0.2:1", 1, once, time_after(w->now, -9 * NS_PER_S));
+    assert_int_equal(election_wanted_heirs(&g->election)[0], B);
     end();
 }
 
@@ -285,10 +299,10 @@ static void test_a_candidate_that_would_not_take_over_is_no_heir(void **state)
     script_answer(w, put, 200, script_stored(put, 11));
     script_event(w, LEASEHOLD_EVENT_STARTED_LEADING);
     is_able = false;
-    receive(B, "10.0.0.2:1", 1, (leasehold_time){ 5, 6, 0 }, once);
+    receive(B, "10.0.0.2:1", 1, (leasehold_time){ 5, 6, 0 }, w->now);
     is_able = true;
     for (uint64_t c = 1; c < 20; c++) /* many others do not drive the first heirs out */
-        receive(C + c, "10.0.0.3:1", 1, (leasehold_time){ 5, 6, 0 }, once);
+        receive(C + c, "10.0.0.3:1", 1, (leasehold_time){ 5, 6, 0 }, w->now);
     script_advance(w, 3400);
     put = script_take(w, "PUT", "/leases/g");
     assert_non_null(strstr(put->body, "000000000ca70001"));
@@ -367,6 +381,7 @@ int main(void)
         cmocka_unit_test(test_on_a_slow_server_an_heir_that_holds_back_notes_its_withdrawal),
         cmocka_unit_test(test_a_leader_names_heirs_on_other_machines_first),
         cmocka_unit_test(test_a_leader_names_heirs_in_other_places_first),
+        cmocka_unit_test(test_an_old_promise_makes_no_heir),
         cmocka_unit_test(test_a_candidate_that_would_not_take_over_is_no_heir),
         cmocka_unit_test(test_a_standby_says_whether_it_is_able_to_take_over),
         cmocka_unit_test(test_nobody_promises_to_a_leader_that_is_asked_to_hand_over),

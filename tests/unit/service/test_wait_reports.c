@@ -122,7 +122,6 @@ static void an_heir_reports_nothing(void **state)
     assert_int_equal(lines + seconds_left(), 0);
 }
 
-/* Without the option, the long lease of an earlier record still counts. */
 static void a_leader_that_renews_without_heirs_is_not_reported(void **state)
 {
     (void)state;
@@ -197,7 +196,7 @@ static struct call *find_heir(void)
 {
     char text[HEIR_MESSAGE_MAX];
     struct heir_message m = {
-        .to = election_nonce(&g->election), .from = HEIR, .identity = "b", .is_able = true, .time = { 1, 1, 0 }, .echo = { 1, 1, 0 }
+        .to = election_nonce(&g->election), .from = HEIR, .identity = "b", .is_able = true, .time = { 1, 1, 0 }, .echo = w->now
     };
     heirs_receive(w->s, "10.0.0.2:1", text, heir_write(&m, text));
     script_advance(w, 3400);

@@ -1,0 +1,191 @@
+/* Which standbys a leader with --outlive keeps as its heirs, and what that means for its worker (../run/stage.h). */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+#include "../run/stage.h"
+#include "service/group.h"
+
+#define OUTLIVE " --outlive 12h --outlive-key-file /unused/here"
+#define EXPECT(condition) STAGE_EXPECT(&stage, condition)
+
+enum { S = 1000 };
+
+static struct stage stage;
+static struct copy *const a = &stage.copies[0], *const b = &stage.copies[1], *const c = &stage.copies[2], *const d = &stage.copies[3];
+
+static const struct election *election_of(const struct copy *copy)
+{
+    return &copy->elector.elections[0]->election;
+}
+
+static bool is_heir(const struct copy *copy)
+{
+    return outlive_names(election_record(election_of(a))->mark.heir, election_seat(election_of(copy)));
+}
+
+static void start(struct copy *copy, const char *options)
+{
+    char words[COMMAND_LINE_MAX];
+    snprintf(words, sizeof words, "g %s", options);
+    copy_start(&stage, copy, (char[]){ (char)('a' + (copy - a)), '\0' }, words);
+}
+
+/* a leads, and b and c have had `settle_ms` to become its heirs. */
+static void begin(const char *options, int step_ms, int settle_ms)
+{
+    stage = (struct stage){ .about = options, .step_ms = step_ms };
+    stage_open(&stage);
+    stage_create_lease(&stage, "g");
+    start(a, options);
+    while (!fake_keeper_works(&a->keeper)) {
+        EXPECT(stage.now_ms < 100 * S + 2 * settle_ms);
+        stage_run(&stage, step_ms);
+    }
+    start(b, options);
+    start(c, options);
+    stage_run(&stage, settle_ms);
+}
+
+static bool works_through_outage(int ms)
+{
+    stage_hang(&stage, true);
+    stage_run(&stage, ms);
+    stage_hang(&stage, false);
+    stage_run(&stage, 10 * S);
+    return fake_keeper_works(&a->keeper) && a->keeper.starts == 1;
+}
+
+static void expect_lasting_heirs(const char *options, int lease_ms, int step_ms)
+{
+    begin(options, step_ms, 2 * lease_ms);
+    for (int ms = 0; ms < lease_ms; ms += step_ms) {
+        EXPECT(is_heir(b) && is_heir(c));
+        stage_run(&stage, step_ms);
+    }
+    stage_close(&stage);
+}
+
+static void healthy_heirs_stay_with_each_lease(void **state)
+{
+    static const int leases_s[] = { 2, 3, 5, 15, 60, 72, 73, 137, 600, 3600 };
+    char options[COMMAND_LINE_MAX];
+    (void)state;
+    for (size_t i = 0; i < sizeof leases_s / sizeof *leases_s; i++) {
+        snprintf(options, sizeof options, "--lease-duration %ds" OUTLIVE, leases_s[i]);
+        expect_lasting_heirs(options, leases_s[i] * S, leases_s[i] < 60 ? 20 : 500);
+    }
+}
+
+/* From the shortest lease to the longest, with early and late deadlines, and with renewals from very often to just in time. */
+static void healthy_heirs_stay_with_each_deadline_and_interval(void **state)
+{
+    static const int leases_s[] = { 2, 15, 137, 43200 }, deadlines_percent[] = { 20, 65 }, intervals_percent[] = { 1, 4, 5, 33, 90 };
+    char options[COMMAND_LINE_MAX];
+    (void)state;
+    for (size_t i = 0; i < sizeof leases_s / sizeof *leases_s; i++)
+        for (size_t k = 0; k < sizeof deadlines_percent / sizeof *deadlines_percent; k++)
+            for (size_t n = 0; n < sizeof intervals_percent / sizeof *intervals_percent; n++) {
+                int deadline_ms = leases_s[i] * S / 100 * deadlines_percent[k];
+                snprintf(options, sizeof options, "--lease-duration %ds --renew-deadline %dms --renew-interval %dms" OUTLIVE, leases_s[i],
+                         deadline_ms, deadline_ms / 100 * intervals_percent[n]);
+                expect_lasting_heirs(options, leases_s[i] * S, deadline_ms / 100);
+            }
+}
+
+static void an_heir_that_gets_no_answers_is_replaced(void **state)
+{
+    (void)state;
+    begin("--lease-duration 15s" OUTLIVE, STAGE_STEP_MS, 10 * S);
+    start(d, "--lease-duration 15s" OUTLIVE);
+    b->is_deaf_to_peers = true;
+    stage_run(&stage, 10 * S);
+    EXPECT(!is_heir(b) && is_heir(c) && is_heir(d));
+    EXPECT(works_through_outage(60 * S));
+    stage_close(&stage);
+}
+
+static void an_heir_that_misses_two_answers_stays(void **state)
+{
+    enum { BETWEEN_MESSAGES_MS = 1250 };
+    (void)state;
+    begin("--lease-duration 15s" OUTLIVE, STAGE_STEP_MS, 10 * S);
+    start(d, "--lease-duration 15s" OUTLIVE);
+    for (int i = 0; i < 30; i++) {
+        b->is_deaf_to_peers = i % 3 != 0;
+        stage_run(&stage, BETWEEN_MESSAGES_MS);
+        EXPECT(is_heir(b));
+    }
+    stage_close(&stage);
+}
+
+static void an_heir_that_cannot_reach_the_server_is_replaced(void **state)
+{
+    (void)state;
+    begin("--lease-duration 15s" OUTLIVE, STAGE_STEP_MS, 10 * S);
+    start(d, "--lease-duration 15s" OUTLIVE);
+    b->is_cut_from_server = true;
+    stage_run(&stage, 15 * S);
+    EXPECT(is_heir(b));
+    stage_run(&stage, 8 * S);
+    EXPECT(!is_heir(b) && is_heir(c) && is_heir(d));
+    stage_close(&stage);
+}
+
+static bool works_through_a_hang_of_5_s(const char *options, bool standby_dies)
+{
+    begin(options, STAGE_STEP_MS, 10 * S);
+    if (standby_dies)
+        copy_kill(b);
+    bool works = works_through_outage(5 * S);
+    stage_run(&stage, 20 * S);
+    EXPECT(stage_workers(&stage) == 1);
+    stage_close(&stage);
+    return works;
+}
+
+/* docs/outlive.md, "The price". */
+static void fast_failover_needs_both_heirs_in_a_short_hang(void **state)
+{
+    (void)state;
+    assert_true(works_through_a_hang_of_5_s("--lease-duration 5s" OUTLIVE, false));
+    assert_false(works_through_a_hang_of_5_s("--lease-duration 5s" OUTLIVE, true));
+    assert_true(works_through_a_hang_of_5_s("", true));
+    assert_true(works_through_a_hang_of_5_s(OUTLIVE, true));
+}
+
+/* A rollout switches the option off, and the old leader dies in it. */
+static void a_standby_without_the_option_waits_for_the_lease_of_the_newest_record(void **state)
+{
+    (void)state;
+    for (int has_heirs = 0; has_heirs < 2; has_heirs++) {
+        begin("--lease-duration 5s" OUTLIVE, STAGE_STEP_MS, 10 * S);
+        start(d, "--lease-duration 5s");
+        stage_run(&stage, 5 * S);
+        EXPECT(is_heir(b) && is_heir(c));
+        copy_kill(b);
+        copy_kill(c);
+        stage_run(&stage, has_heirs ? 0 : 5 * S);
+        copy_kill(a);
+        stage_run(&stage, has_heirs ? 60 * S : 6 * S);
+        EXPECT(fake_keeper_works(&d->keeper) == !has_heirs);
+        stage_close(&stage);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(healthy_heirs_stay_with_each_lease),
+        cmocka_unit_test(healthy_heirs_stay_with_each_deadline_and_interval),
+        cmocka_unit_test(an_heir_that_gets_no_answers_is_replaced),
+        cmocka_unit_test(an_heir_that_misses_two_answers_stays),
+        cmocka_unit_test(an_heir_that_cannot_reach_the_server_is_replaced),
+        cmocka_unit_test(fast_failover_needs_both_heirs_in_a_short_hang),
+        cmocka_unit_test(a_standby_without_the_option_waits_for_the_lease_of_the_newest_record),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
