@@ -171,8 +171,10 @@ static void run(struct process *p)
     mutex_unlock(p->service->mutex);
 
     const leasehold_group *first = p->candidacy[0].handle;
-    if (first && election_seat(&first->election) != election_nonce(&first->election))
+    if (first && election_seat(&first->election) != election_nonce(&first->election)) {
         process_withdraws(p->world, (int)(p - p->world->process));
+        process_note_seat(p->world, (int)(p - p->world->process), &first->election);
+    }
 }
 
 static bool all_closed(const struct world *w, const struct process *p)

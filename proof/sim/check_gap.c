@@ -12,9 +12,8 @@ enum { EDITED_LEASE_S = 30 };
 
 const char *gap_exception_name(enum gap_exception exception)
 {
-    static const char *const names[GAP_EXCEPTIONS] = {
-        "", "cut-off", "no-authors", "unheard", "destroyed", "edited", "restored", "no-lease"
-    };
+    static const char *const names[GAP_EXCEPTIONS] = { "",       "cut-off",  "no-authors", "unheard",     "destroyed",
+                                                       "edited", "restored", "no-lease",   "former-heirs" };
     return names[exception];
 }
 
@@ -72,6 +71,16 @@ static uint64_t witnesses(const struct judge *j)
     return j->gap.watching & (j->gap.mark.heir[0] ? the_three(j) : UINT64_MAX);
 }
 
+/* After a deletion, these wait like the standbys that the record did not name. */
+static uint64_t former_heirs(const struct judge *j)
+{
+    uint64_t former = 0;
+    for (int i = 0; i < SIM_PROCESSES_MAX && j->gap.was_missing; i++)
+        if (j->gap.process[i].is_former_heir)
+            former |= bit(i);
+    return former;
+}
+
 /* Returns true when one of these candidates is overdue, and has no doubts from an earlier edit. */
 static bool one_must_lead(const struct judge *j, uint64_t candidates)
 {
@@ -117,6 +126,8 @@ static enum gap_exception exception_of(const struct judge *j)
         return GAP_RESTORED;
     if (!one_must_lead(j, g->is_edited ? witnesses(j) : UINT64_MAX))
         return GAP_EDITED;
+    if (g->is_edited && !one_must_lead(j, witnesses(j) & ~former_heirs(j)))
+        return GAP_FORMER_HEIRS;
     if (g->is_edited)
         return g->version.author ? GAP_NONE : GAP_NO_AUTHORS;
     if (g->mark.present && !g->version.author && g->newest > g->version.resource_version)
@@ -168,7 +179,12 @@ static void note_close(struct judge *j, int who)
 {
     struct gap_process *p = &j->gap.process[who];
     p->closed_at = j->now;
-    p->could_write = p->hindered_at < p->asked_at;
+    /* A withdrawal is about a leader's record. After an edit has removed that, a late write of the leader can still bring it back. */
+    bool lacks_record = j->gap.is_edited && !j->gap.edit_kept_leader;
+    if (lacks_record && !record_has_marked_holder(&j->ledger[who].witness.record))
+        return;
+
+    p->could_write = p->hindered_at < p->asked_at && !lacks_record;
     for (int i = 0; i < SIM_PROCESSES_MAX; i++) {
         const struct gap_process *other = &j->gap.process[i];
         if (p->peers & bit(i) && !other->asked_at && other->hears_at < p->asked_at)
@@ -185,6 +201,12 @@ static void note_version(struct gap *g, const struct fact *f)
     g->changed_at = f->at;
 }
 
+static bool names_withdrawn_seat(const struct judge *j, int who, const struct record_mark *mark)
+{
+    uint64_t seat = j->gap.process[who].seat;
+    return seat && witness_is_heir(&j->ledger[who].witness, mark) && !outlive_names(mark->heir, seat);
+}
+
 static void note_leader(struct judge *j, const struct fact *f)
 {
     struct gap_process *p = &j->gap.process[f->who];
@@ -194,6 +216,8 @@ static void note_leader(struct judge *j, const struct fact *f)
     bool is_new_record = p->follows != f->after->mark.nonce || p->followed_stamp_us != f->after->renew_us;
     if (p->follows != f->after->mark.nonce)
         p->follows_since = f->at;
+    if (is_new_record)
+        p->is_former_heir = names_withdrawn_seat(j, f->who, &f->after->mark);
     p->follows = f->after->mark.nonce;
     p->followed_version = f->version.resource_version;
     p->followed_stamp_us = f->after->renew_us;
@@ -245,6 +269,9 @@ static void note_process(struct judge *j, const struct fact *f)
     case FACT_SUCCEEDS:
         j->gap.process[f->other].end_known_to |= bit(f->who);
         break;
+    case FACT_RESEATED:
+        p->seat = f->nonce;
+        break;
     case FACT_CLOSES:
         p->asked_at = p->asked_at ? p->asked_at : f->at;
         break;
@@ -291,6 +318,8 @@ static void note_edit(struct judge *j, const struct fact *f)
     g->edited_version = f->version.resource_version;
     g->edited_lease_ns = EDITED_LEASE_S * NS_PER_S;
     g->is_missing = f->after->kind == RECORD_ABSENT;
+    g->was_missing = g->was_missing || g->is_missing;
+    g->edit_kept_leader = record_has_marked_holder(f->after);
     g->is_edited = true;
     g->is_restored = g->is_restored || looks_like_a_later_term(g, f);
     g->had_long_backup = g->had_long_backup || is_long_backup(g, f);
@@ -304,14 +333,14 @@ static void note_write(struct judge *j, const struct fact *f)
 {
     struct gap *g = &j->gap;
     for (int i = 0; i < SIM_PROCESSES_MAX && g->is_edited; i++)
-        if (lives(j, i) && (g->is_restored || !(witnesses(j) & bit(i))))
+        if (lives(j, i) && (g->is_restored || !(witnesses(j) & ~former_heirs(j) & bit(i))))
             g->process[i].doubts = 2;
 
     g->mark = f->after->mark;
     g->stamp_us = f->after->renew_us;
     g->version = f->version;
     g->changed_at = f->at;
-    g->is_missing = g->is_empty = g->is_edited = g->is_restored = g->had_long_backup = false;
+    g->is_missing = g->was_missing = g->is_empty = g->is_edited = g->is_restored = g->had_long_backup = false;
     g->watching = UINT64_MAX;
 }
 

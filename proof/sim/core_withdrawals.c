@@ -52,6 +52,7 @@ void core_withdrawals_step(struct world *w, int who)
     if (!w->menu.rollouts)
         return;
     if (!c->update.closed) {
+        process_note_seat(w, who, &c->e);
         notice_own_seat(w, who);
         return;
     }

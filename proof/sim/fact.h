@@ -40,6 +40,7 @@ enum fact_kind {
     FACT_HINDERED, /* until `sent`, a fault or its user keeps `who` from campaigning */
     FACT_DEAF,     /* until `sent`, messages between `who` and other candidates are lost */
     FACT_SUCCEEDS, /* `who` has the local lock of process `other`, which has ended with all its work */
+    FACT_RESEATED, /* `who` has withdrawn its seat, and its new one is `nonce` */
     FACT_CLOSES,   /* `who` is asked to end */
     FACT_CLOSED,   /* `who` has ended in order, after its work */
     FACT_KINDS

@@ -10,13 +10,14 @@
 /* "The three" are the last leader and the heirs in its last record. Each of them needs one of the first five, and the first one counts. */
 enum gap_exception {
     GAP_NONE = 0,
-    GAP_CUT_OFF,    /* it is frozen or cannot reach the server, or so are all candidates that can know of its end */
-    GAP_NO_AUTHORS, /* it has ended or is the leader, but the server does not say who wrote the record */
-    GAP_UNHEARD,    /* it has ended while it could not reach the server, and no candidate lives that can know this */
-    GAP_DESTROYED,  /* it was killed, and no process has taken its local lock */
-    GAP_EDITED,     /* an operator has changed the record, and none of the three has seen this and can lead */
-    GAP_RESTORED,   /* an operator has written a backup that looks like the record of a later leader */
-    GAP_NO_LEASE,   /* the Lease does not exist */
+    GAP_CUT_OFF,      /* it is frozen or cannot reach the server, or so are all candidates that can know of its end */
+    GAP_NO_AUTHORS,   /* it has ended or is the leader, but the server does not say who wrote the record */
+    GAP_UNHEARD,      /* it has ended while it could not reach the server, and no candidate lives that can know this */
+    GAP_DESTROYED,    /* it was killed, and no process has taken its local lock */
+    GAP_EDITED,       /* an operator has changed the record, and none of the three has seen this and can lead */
+    GAP_RESTORED,     /* an operator has written a backup that looks like the record of a later leader */
+    GAP_NO_LEASE,     /* the Lease does not exist */
+    GAP_FORMER_HEIRS, /* the Lease was deleted, and the heirs that could lead had received it with a seat that they had withdrawn */
     GAP_EXCEPTIONS
 };
 
@@ -29,6 +30,8 @@ struct gap_process {
     int64_t follows_since; /* when it first received a record of the leader `follows` */
     uint64_t follows, followed_version;
     int64_t followed_stamp_us;
+    uint64_t seat;               /* 0: its first one */
+    bool is_former_heir;         /* the newest record that it has received names a seat that it had withdrawn before */
     int doubts;                  /* how many records of leaders it must receive until an edit no longer counts */
     uint64_t peers;              /* that leader, and the standbys that are in touch with it */
     uint64_t end_known_to;       /* the processes that have its local lock, or that it could reach at its end */
@@ -41,9 +44,10 @@ struct gap {
     struct record_mark mark; /* of the last write of a candidate */
     int64_t stamp_us;
     struct record_version version;
-    bool is_missing, is_edited, is_restored, had_long_backup; /* since that write */
-    uint64_t watching;                                        /* the processes that could see each edit since then */
-    bool is_empty;                                            /* an operator has left it without a holder */
+    bool is_missing, was_missing, is_edited, is_restored, had_long_backup; /* since that write */
+    uint64_t watching;                                                     /* the processes that could see each edit since then */
+    bool is_empty;                                                         /* an operator has left it without a holder */
+    bool edit_kept_leader;                                                 /* the last edit has left a holder and its mark */
     uint64_t edited_version;
     uint64_t newest;         /* version without authors */
     int64_t edited_lease_ns; /* how long the last edit lets candidates wait without the option */

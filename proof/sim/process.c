@@ -148,6 +148,13 @@ void process_withdraws(struct world *w, int who)
         world_report(w, 0, &(struct fact){ .kind = FACT_WITHDRAWS, .who = who });
 }
 
+void process_note_seat(struct world *w, int who, const struct election *e)
+{
+    bool is_new = election_seat(e) != election_nonce(e) && election_seat(e) != w->group[0].judge.gap.process[who].seat;
+    if (w->menu.rollouts && is_new)
+        world_report(w, 0, &(struct fact){ .kind = FACT_RESEATED, .who = who, .nonce = election_seat(e) });
+}
+
 void process_resign(struct world *w, int who, int group, bool close, int64_t hold_off)
 {
     world_report_pod(w, close ? FACT_CLOSES : FACT_HINDERED, who, hold_off);

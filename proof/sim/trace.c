@@ -109,6 +109,9 @@ static void say(const struct fact *f, int node)
     case FACT_WITHDRAWS:
         printf("withdraws");
         break;
+    case FACT_RESEATED:
+        printf("takes a new seat");
+        break;
     case FACT_CLOSES:
         printf("begins to close");
         break;

@@ -448,6 +448,8 @@ void process_take_local_lock(struct world *w, int who, uint64_t ret[ELECTION_PRE
 void process_report_hindered(struct world *w);
 /* Reports the first withdrawal of one of our processes. */
 void process_withdraws(struct world *w, int who);
+/* Call it after each step. Reports it if the candidate has taken a new seat. */
+void process_note_seat(struct world *w, int who, const struct election *e);
 /* Asks one of our processes to resign, or with `close` to leave the election. */
 void process_resign(struct world *w, int who, int group, bool close, int64_t hold_off);
 unsigned process_groups(const struct world *w, int who);

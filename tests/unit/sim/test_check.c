@@ -764,6 +764,87 @@ static void only_an_empty_lease_after_a_fault_allows_the_lengthened_wait(void **
     assert_broken(CHECK_GAP);
 }
 
+/* The last record of the dead leader a reaches its heir c at 3 s. c takes a new seat at `withdraws_at`, and never leads. */
+static void an_heir_waits_after_an_edit(double withdraws_at, enum record_kind first_edit)
+{
+    const int c = 2;
+    const uint64_t seat = 0xc0000;
+    const struct fact reseated = { .kind = FACT_RESEATED, .who = c, .nonce = seat + 1 };
+    const struct record_version version = { .resource_version = 11, .author = RECORD_BY_LEASEHOLD };
+    const struct record before = { 0 };
+    setup(NULL);
+    tell(0, (struct fact){ .kind = FACT_GONE, .who = B });
+    tell(0, (struct fact){ .kind = FACT_PROCESS, .who = c, .identity = "c", .lease_ns = SECONDS(15) });
+    tell(0, (struct fact){ .kind = FACT_JOINED, .who = c, .nonce = seat });
+    lock = held("a", SECONDS(1));
+    lock.mark.heir[0] = seat;
+    revision = version.resource_version;
+    tell(1, (struct fact){ .kind = FACT_APPLIED, .who = A, .sent = SECONDS(1), .before = &before, .after = &lock, .version = version });
+
+    if (withdraws_at < 3)
+        tell(withdraws_at, reseated);
+    sees(3, c);
+    if (withdraws_at > 3)
+        tell(withdraws_at, reseated);
+    tell(5, (struct fact){ .kind = FACT_GONE, .who = A });
+    operator_leaves(6, (struct record){ .kind = first_edit });
+    operator_leaves(7, (struct record){ .kind = RECORD_EMPTIED });
+    tell(200, (struct fact){ .kind = FACT_TIME, .who = SIM_NOBODY });
+}
+
+static void only_a_deleted_record_with_a_withdrawn_seat_excuses_its_heir(void **state)
+{
+    (void)state;
+    an_heir_waits_after_an_edit(2, RECORD_ABSENT);
+    assert_sound();
+    assert_int_equal(judge.counts.long_gaps[GAP_FORMER_HEIRS], 1);
+    an_heir_waits_after_an_edit(4, RECORD_ABSENT);
+    assert_broken(CHECK_GAP);
+    an_heir_waits_after_an_edit(2, RECORD_EMPTIED);
+    assert_broken(CHECK_GAP);
+}
+
+/* The leader a is killed. Its heir c ends in order, and then a late write of a names it. The new candidate d never leads. */
+static void an_heir_ends_before_a_late_write(bool after_an_edit)
+{
+    const int c = 2;
+    const uint64_t seat = 0xc0000;
+    const struct record before = { 0 };
+    struct record led = held("a", SECONDS(1));
+    struct fact write = { .kind = FACT_APPLIED, .who = A, .before = &before, .after = &led, .version.author = RECORD_BY_LEASEHOLD };
+    setup(NULL);
+    tell(0, (struct fact){ .kind = FACT_GONE, .who = B });
+    tell(0, (struct fact){ .kind = FACT_PROCESS, .who = c, .identity = "c", .lease_ns = SECONDS(15) });
+    tell(0, (struct fact){ .kind = FACT_JOINED, .who = c, .nonce = seat });
+    led.mark.heir[0] = seat;
+    lock = led;
+    write.version.resource_version = ++revision;
+    tell(1, write);
+    sees(1, c);
+
+    if (after_an_edit)
+        operator_leaves(2, (struct record){ .kind = RECORD_EMPTIED });
+    tell(3, (struct fact){ .kind = FACT_GONE, .who = A });
+    tell(3, (struct fact){ .kind = FACT_CLOSES, .who = c });
+    tell(4, (struct fact){ .kind = FACT_CLOSED, .who = c });
+    tell(4, (struct fact){ .kind = FACT_GONE, .who = c });
+    led.renew_us++;
+    write.version.resource_version = ++revision;
+    tell(6, write);
+    tell(7, (struct fact){ .kind = FACT_PROCESS, .who = c + 1, .identity = "d", .lease_ns = SECONDS(15) });
+    tell(200, (struct fact){ .kind = FACT_TIME, .who = SIM_NOBODY });
+}
+
+static void an_heir_cannot_withdraw_from_a_record_without_a_holder(void **state)
+{
+    (void)state;
+    an_heir_ends_before_a_late_write(true);
+    assert_sound();
+    assert_int_equal(judge.counts.long_gaps[GAP_UNHEARD], 1);
+    an_heir_ends_before_a_late_write(false);
+    assert_broken(CHECK_GAP);
+}
+
 /* ---- fenced ---- */
 
 static void stores(double at, int who, uint64_t term, uint64_t token, bool taken)
@@ -1168,6 +1249,8 @@ int main(void)
         cmocka_unit_test_setup(a_leader_in_time_is_sound, setup),
         cmocka_unit_test_setup(an_edit_counts_for_a_later_candidate_that_receives_it, setup),
         cmocka_unit_test_setup(only_an_empty_lease_after_a_fault_allows_the_lengthened_wait, setup),
+        cmocka_unit_test_setup(only_a_deleted_record_with_a_withdrawn_seat_excuses_its_heir, setup),
+        cmocka_unit_test_setup(an_heir_cannot_withdraw_from_a_record_without_a_holder, setup),
         cmocka_unit_test_setup(a_handover_may_last_until_a_lease_after_the_release, setup),
         cmocka_unit_test_setup(a_late_write_refused_is_sound, setup),
         cmocka_unit_test_setup(a_late_write_taken_is_seen, setup),
