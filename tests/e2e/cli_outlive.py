@@ -177,6 +177,29 @@ class Outlive(Workers):
         wait_for(lambda: "the work can go on for" in log.read_text(), log.read_text)
 
     @pytest.mark.timed
+    def test_a_new_key_counts_after_a_restart_of_each_candidate(self) -> None:
+        def names() -> set[str]:
+            return set(json.loads(self.leasehold("status", "g", "-o", "json").stdout).get("heirs", []))
+
+        a, b = self.work("a", "b")
+        self.works("a")
+        self.key.write_text("another key of enough length\n")
+        log = self.folder / "c.log"
+        with open(log, "w") as stderr:
+            self.run_worker("c", flags=self.flags(), stderr=stderr)
+        time.sleep(LEASE + 1)
+        self.assertEqual(names(), {"b"})
+        self.assertNotRegex(log.read_text(), "key|heir|promise|long lease")
+
+        b.terminate()
+        wait_for(lambda: self.heirs() == 0, "a record without heirs")
+        a.terminate()
+        self.works("c")
+        self.run_worker("d", flags=self.flags())
+        wait_for(lambda: names() == {"d"}, "an heir with the new key")
+        self.assert_no_overlap("a", "c")
+
+    @pytest.mark.timed
     def test_a_job_keeps_the_short_lease(self) -> None:
         done = self.leasehold("run", "g", *self.flags(), "--once-every=1h", "--", "true")
         self.assertEqual(done.returncode, 0)

@@ -4,6 +4,7 @@ No Pod ever starts. Flux's own library applies the commits. Argo CD is imitated 
 
     tests/pytest tests/interop/gitops.py
 """
+import base64
 import contextlib
 import json
 import os
@@ -361,6 +362,20 @@ def test_outlive_prints_the_commands_of_its_page(server, tmp_path):
     _, shell, _ = after_first_step(server, tmp_path)
     printed = shell.run(*fences("docs/outlive.md", "In a cluster"))
     assert_shown("docs/outlive.md", "commands", printed.replace("web", "reports"))
+
+
+def test_the_key_of_outlive_is_changed(server, tmp_path):
+    app = Repository(server)
+    app.apply(app.original)
+    app.pod()
+    app.kubectl("create", "secret", "generic", "web-outlive", "--from-literal=key=0123456789abcdef")
+    app.kubectl("annotate", "secret/web-outlive", "helm.sh/resource-policy=keep")
+
+    Shell(app, tmp_path).run(*fences("docs/reference/outlive.md", "Change the key"))
+    secret = json.loads(app.kubectl("get", "secret/web-outlive", "-o", "json"))
+    assert len(base64.b64decode(base64.b64decode(secret["data"]["key"]))) == 32
+    assert secret["metadata"]["annotations"] == {"helm.sh/resource-policy": "keep"}
+    wait_for(lambda: len(app.sizes()) == 2, "the rollout", PATIENCE_S, 0.1)
 
 
 class Release(Repository):
