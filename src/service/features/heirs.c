@@ -16,7 +16,13 @@
 
 /* A term needs a promise within the renew deadline, and this takes two messages of the standby. So a few can get lost. */
 enum { MESSAGES_IN_A_DEADLINE = 8 };
-enum { SILENT_INTERVALS = 3, SILENT_MESSAGES = 4 };
+enum { SILENT_INTERVALS = 3, MESSAGES_IN_A_SILENCE = 4 };
+
+/* Returns for how long an heir may send no new promise. */
+static int64_t silence_ns(const struct heirs *h)
+{
+    return SILENT_INTERVALS * election_settings(&h->group->election)->renew_interval_ns;
+}
 
 static void tell(const struct heirs *h, const char *to, struct heir_message *m)
 {
@@ -73,7 +79,9 @@ static void on_timer(struct timer *timer)
              &(struct heir_message){
                  .to = h->leader, .from = election_seat(e), .is_able = is_able(h->group, now), .time = now, .echo = h->promised });
     }
-    timers_set(&h->group->service->timers, timer, now.boot_ns + election_settings(e)->renew_deadline_ns / MESSAGES_IN_A_DEADLINE);
+
+    int64_t pause_ns = time_min(election_settings(e)->renew_deadline_ns / MESSAGES_IN_A_DEADLINE, silence_ns(h) / MESSAGES_IN_A_SILENCE);
+    timers_set(&h->group->service->timers, timer, now.boot_ns + pause_ns);
 }
 
 static void follow(struct heirs *h, const json_t *object, uint64_t leader)
@@ -108,13 +116,6 @@ static void note_promise(leasehold_group *g, const struct election_update *u, in
 }
 
 /* ---- a leader ---- */
-
-/* Returns for how long an heir may send no new promise. With a long lease, its messages are much rarer than our renewals. */
-static int64_t silence_ns(const struct heirs *h)
-{
-    const struct election_settings *s = election_settings(&h->group->election);
-    return time_max(SILENT_INTERVALS * s->renew_interval_ns, SILENT_MESSAGES * s->renew_deadline_ns / MESSAGES_IN_A_DEADLINE);
-}
 
 static struct known *find_known(struct heirs *h, uint64_t nonce)
 {

@@ -96,6 +96,19 @@ static void healthy_heirs_stay_with_each_deadline_and_interval(void **state)
             }
 }
 
+static void a_dead_heir_is_replaced_as_soon_with_a_long_lease(void **state)
+{
+    (void)state;
+    begin("--lease-duration 137s" OUTLIVE, STAGE_STEP_MS, 30 * S);
+    start(d, "--lease-duration 137s" OUTLIVE);
+    stage_run(&stage, 30 * S);
+    EXPECT(is_heir(b) && is_heir(c));
+    copy_kill(b);
+    stage_run(&stage, 10 * S);
+    EXPECT(is_heir(c) && is_heir(d));
+    stage_close(&stage);
+}
+
 static void an_heir_that_gets_no_answers_is_replaced(void **state)
 {
     (void)state;
@@ -181,6 +194,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(healthy_heirs_stay_with_each_lease),
         cmocka_unit_test(healthy_heirs_stay_with_each_deadline_and_interval),
+        cmocka_unit_test(a_dead_heir_is_replaced_as_soon_with_a_long_lease),
         cmocka_unit_test(an_heir_that_gets_no_answers_is_replaced),
         cmocka_unit_test(an_heir_that_misses_two_answers_stays),
         cmocka_unit_test(an_heir_that_cannot_reach_the_server_is_replaced),
