@@ -164,6 +164,8 @@ static void put_election(struct out *o, const struct election *e)
     for (int i = 0; i < ELECTION_UNANSWERED_MAX; i++)
         put_own(o, e, &e->writes.unanswered[i]);
     put(o, e->writes.last_stamp_us);
+    put(o, e->writes.second_us);
+    put_end(o, e->writes.second_sent_ns + NS_PER_S);
     put(o, (int64_t)e->term.number);
     put(o, (int64_t)e->term.token);
     put(o, e->term.acquired_us);

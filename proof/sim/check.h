@@ -49,7 +49,7 @@ struct stopped_term {
 struct ledger_entry {
     bool used;
     bool foreign;   /* an elector of another project: its violations are only counted */
-    bool by_stamps; /* such an elector that compares timestamps with its wall clock, and all wall clocks agree */
+    bool by_stamps; /* such an elector that compares timestamps with its wall clock */
     bool adrift;    /* the rates of its clocks are off by more than rho */
     bool gone;
     bool withdrawn;       /* it has given up a seat or a term, or ends: candidates may learn that they need not wait for its long lease */
@@ -78,6 +78,8 @@ struct ledger_entry {
     int64_t promised_at, unasked_ns; /* as an heir: its last promise, and for how long it has promised without contact to the server */
     int64_t applied_at;              /* when its last write was applied */
     int64_t sent_at;                 /* when that write was decided */
+    int64_t wall_error_ns;           /* of its wall clock at that decision, see struct fact */
+    int64_t shown_at, shown_sent_at; /* applied_at and sent_at of its last write that changed the record for client-go */
     uint64_t first_version;          /* of the acquiring write of its present term */
     uint64_t version;
     int64_t began_at;

@@ -1,5 +1,6 @@
 /* Records what the checkers need to know of each process. */
 #include "sim/check.h"
+#include "sim/foreign_rule.h"
 
 #include <string.h>
 
@@ -85,6 +86,11 @@ static void applied(struct judge *j, const struct fact *f)
     if (f->purpose == ELECTION_ACQUIRE)
         l->first_version = f->version.resource_version;
     l->applied_at = f->at;
+    l->wall_error_ns = f->wall_error_ns;
+    if (!f->before || !foreign_looks_same(f->before, f->after)) {
+        l->shown_at = f->at;
+        l->shown_sent_at = f->sent;
+    }
     if (f->sent > l->sent_at) /* a second copy of an old write does not shorten the lease */
         l->sent_at = f->sent;
     l->version = f->version.resource_version;

@@ -2,6 +2,7 @@
  * holder's last write was applied, on a writer's clock that is fast by rho. It does not matter whether a worker really ran. The only
  * exceptions are those of witness/limit.h, and each writer needs one of its own. */
 #include "sim/check.h"
+#include "sim/clocks.h"
 
 /* What `writer` knew when it decided on a write. A record that came at the same true time, but after the decision, does not count. */
 static struct testimony testimony_of(const struct ledger_entry *writer, int64_t decided)
@@ -26,13 +27,29 @@ static bool is_over_for(const struct ledger_entry *writer, const struct ledger_e
     return is_expired(holder, f) && f->at >= holder->witness.promised_until;
 }
 
+/* Only a wall clock that is ahead of the holder's makes a true timestamp look too old. */
+static bool is_clock_ahead(const struct ledger_entry *holder, const struct fact *f)
+{
+    return holder->wall_error_ns == SIM_WALL_WAS_SET || f->wall_error_ns > holder->wall_error_ns;
+}
+
+/* Returns from when client-go may count the lease: from the last write that it can see. It may miss a later write only if the holder has
+ * sent both within one second, by a clock that is slow by rho. That is a named limit. */
+static int64_t visible_since(const struct ledger_entry *holder)
+{
+    int64_t second_ns = NS_PER_S * SIM_PPM / (SIM_PPM - holder->rate_error_ppm);
+    return holder->sent_at - holder->shown_sent_at < second_ns ? holder->applied_at : holder->shown_at;
+}
+
 /* Returns true when an elector of another project has waited as long as its rule asks: for the duration in the record, or for its own lease
  * from a true timestamp. If that was too short, the holder has written a wrong record. */
 static bool keeps_its_rule(const struct ledger_entry *writer, const struct ledger_entry *holder, const struct fact *f)
 {
-    if (writer->by_stamps && writer->lease_ns >= holder->lease_ns)
+    if (writer->by_stamps && writer->lease_ns >= holder->lease_ns && !is_clock_ahead(holder, f))
         return true;
-    return f->sent + CHECK_SLACK_NS >= holder->applied_at + witness_shortest(f->before->duration_ms * NS_PER_MS, writer->rate_error_ppm);
+
+    int64_t since = writer->by_stamps ? holder->applied_at : visible_since(holder);
+    return f->sent + CHECK_SLACK_NS >= since + witness_shortest(f->before->duration_ms * NS_PER_MS, writer->rate_error_ppm);
 }
 
 static enum limit excuse_foreign(const struct ledger_entry *writer, const struct ledger_entry *holder, const struct fact *f)

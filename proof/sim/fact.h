@@ -8,6 +8,8 @@
 
 enum { SIM_PROCESSES_MAX = 64, SIM_NOBODY = -1 }; /* SIM_NOBODY: not a process, but an operator or the world */
 
+#define SIM_WALL_WAS_SET INT64_MAX /* a fault has changed the wall clock since, so its earlier error is not known */
+
 enum fact_kind {
     FACT_PROCESS = 0, /* process `who` starts: identity, lease_ns, renew_ns, retry_ns, rate_error_ppm, foreign; flag: by_stamps */
     FACT_JOINED,      /* the election of our process `who` has this nonce and rate_error_ppm; flag: it has the option outlive */
@@ -62,6 +64,7 @@ struct fact {
     bool foreign;
     int64_t lease_ns, renew_ns, retry_ns;
     int32_t rate_error_ppm;
+    int64_t wall_error_ns; /* FACT_APPLIED: how far the wall clock of `who` was ahead at `sent`, or SIM_WALL_WAS_SET */
     struct record_version base;
     struct record_version version;
     const struct record *before; /* borrowed for the call */

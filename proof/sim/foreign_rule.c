@@ -10,14 +10,20 @@ static bool ours(const struct foreign_state *f)
     return f->observes && f->observed.kind == RECORD_HELD && strcmp(f->observed.holder, f->name) == 0;
 }
 
+bool foreign_looks_same(const struct record *a, const struct record *b)
+{
+    bool has_same_holder = a->kind == b->kind && strcmp(a->holder, b->holder) == 0;
+    bool has_same_times = a->acquire_us / US_PER_S == b->acquire_us / US_PER_S && a->renew_us / US_PER_S == b->renew_us / US_PER_S;
+    return has_same_holder && has_same_times && a->duration_ms == b->duration_ms && a->transitions == b->transitions;
+}
+
 static void observe(struct foreign_state *f, leasehold_time now, const struct record *record, const struct record_version *version)
 {
     f->version = *version;
-    if (f->observes && record_equal(&f->observed, record))
-        return;
+    if (!f->observes || !foreign_looks_same(&f->observed, record))
+        f->observed_at = now;
     f->observes = true;
     f->observed = *record;
-    f->observed_at = now;
 }
 
 static void read(struct foreign_state *f, struct foreign_update *u)

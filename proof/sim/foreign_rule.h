@@ -3,6 +3,7 @@
  *
  * client-go:
  * - A standby waits for the recorded duration. The wait starts when it receives a changed record, and pauses while its machine sleeps.
+ * - It compares the times of two records in whole seconds.
  * - A leader's time counts from the answer to its last write, not from the send.
  * - When it stops leading, it reads the lock once more, and empties any record that it finds there, also another's (the late release).
  *
@@ -56,5 +57,8 @@ void foreign_look(struct foreign_state *f, leasehold_time now, struct foreign_up
 void foreign_hear(struct foreign_state *f, leasehold_time now, const struct election_event *event, struct foreign_update *ret);
 /* Its user asks it to stop leading: it releases the lock if it holds it. */
 void foreign_leave(struct foreign_state *f, struct foreign_update *ret);
+
+/* Returns true when client-go sees no difference between two records. */
+bool foreign_looks_same(const struct record *a, const struct record *b);
 
 #endif

@@ -15,7 +15,7 @@ static void join(struct world *w, int who, int group)
     bool ours = p->elector == ELECTOR_OURS;
     /* Electors of Camel may take the lock earlier, by their clocks: our work must have ended by then. */
     int64_t lease_ns = s->lease_duration_ns - (w->setup.camel && ours ? SIM_SKEW : 0);
-    bool has_true_wall = p->elector == ELECTOR_CAMEL || (p->elector == ELECTOR_FABRIC8 && !w->menu.has[MENU_CLOCK]);
+    bool by_stamps = p->elector == ELECTOR_CAMEL || p->elector == ELECTOR_FABRIC8;
     p->candidacy[group].campaigns = true;
     world_report(w, group,
                  &(struct fact){ .kind = FACT_PROCESS,
@@ -26,7 +26,7 @@ static void join(struct world *w, int who, int group)
                                  .retry_ns = s->retry_period_ns,
                                  .rate_error_ppm = w->setup.camel ? 0 : s->rate_error_ppm,
                                  .foreign = !ours,
-                                 .flag = has_true_wall });
+                                 .flag = by_stamps });
     if (w->node[p->node].adrift)
         world_report(w, group, &(struct fact){ .kind = FACT_ADRIFT, .who = who });
 }

@@ -131,12 +131,24 @@ static void mix(uint64_t *hash, uint64_t value)
     *hash ^= *hash >> 29;
 }
 
+static int64_t wall_error_ns(const struct world *w, int who, int64_t at)
+{
+    const struct node *node = &w->node[w->process[who].node];
+    if (w->setup.camel) /* the clocks differ by max-clock-skew at most, which excuses nothing */
+        return 0;
+    if (node->wall_moved_at && at <= node->wall_moved_at)
+        return SIM_WALL_WAS_SET;
+    return clocks_read(&node->clocks, at).wall_ns - (SIM_FIRST_WALL + at);
+}
+
 void world_report(struct world *w, int group, struct fact *f)
 {
     struct group *g = &w->group[group];
     if (w->ended)
         return;
     f->at = w->now;
+    if (f->kind == FACT_APPLIED)
+        f->wall_error_ns = wall_error_ns(w, f->who, f->sent);
     mix(&w->hash, (uint64_t)f->at);
     mix(&w->hash, (uint64_t)group << 48 | (uint64_t)f->kind << 32 | (uint32_t)f->who);
     mix(&w->hash, f->version.resource_version);

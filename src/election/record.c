@@ -69,6 +69,17 @@ int64_t record_next_stamp(int64_t now_us, int64_t replaced, int64_t highest, int
     return (stamp + unit - 1) / unit * unit; /* round up, so that a peer never sees a stamp from before the write */
 }
 
+int64_t record_whole_second(int64_t stamp_us)
+{
+    return stamp_us < last_stamp_us ? stamp_us / US_PER_S * US_PER_S : 0;
+}
+
+bool record_is_ahead(const struct record *r, int64_t now_us, int64_t assumed_ns)
+{
+    int64_t lease_ns = r->kind == RECORD_HELD ? time_from_ms(record_short_lease_ms(r)) : 0;
+    return r->renew_us > now_us + (lease_ns > 0 ? lease_ns : assumed_ns) / NS_PER_US;
+}
+
 void record_released(struct record *ret, const struct record *held, int64_t stamp_us, uint64_t nonce, int64_t duration_ms, uint64_t token)
 {
     /* After so short a term the work may be unable to run there. So no candidate lets that one go first, else it could lead again and

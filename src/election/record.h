@@ -108,6 +108,13 @@ bool record_version_equal(const struct record_version *a, const struct record_ve
  * microseconds. */
 int64_t record_next_stamp(int64_t now_us, int64_t replaced, int64_t highest, int64_t unit);
 
+/* Returns the stamp without its fraction of a second, or 0 if no later second can be written. */
+int64_t record_whole_second(int64_t stamp_us);
+
+/* Returns true when the stamp is more than a lease ahead of `now_us`. `assumed_ns` is the lease of a record that has none. Only for
+ * warnings: the election compares no stamp with a clock. */
+bool record_is_ahead(const struct record *r, int64_t now_us, int64_t assumed_ns);
+
 /* Fills *ret with the record that releases the lock from the holder of `held`. The mark in it has `nonce`, `duration_ms`
  * and `token` of the term that ends. */
 void record_released(struct record *ret, const struct record *held, int64_t stamp_us, uint64_t nonce, int64_t duration_ms, uint64_t token);

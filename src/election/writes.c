@@ -5,6 +5,11 @@
 
 #include <string.h>
 
+static bool has_our_identity(const struct election *e, const struct record *r)
+{
+    return r->kind == RECORD_HELD && strcmp(r->holder, e->identity) == 0;
+}
+
 bool writes_is_named(const struct election *e, const struct record *r)
 {
     /* Our identity alone proves nothing: a restarted Pod or a second process can have the same one. */
@@ -76,7 +81,7 @@ const struct election_own_write *writes_find(const struct election *e, leasehold
 
 const char *writes_difference(const struct election *e, const struct election_own_write *w, const struct record *r)
 {
-    if (r->kind != RECORD_HELD || strcmp(r->holder, e->identity) != 0)
+    if (!has_our_identity(e, r))
         return "holder";
     if (r->renew_us != w->stamp_us)
         return "renew time";
@@ -159,6 +164,20 @@ bool any_write_may_apply(const struct election *e)
     return false;
 }
 
+/* client-go compares the times of a Lease in whole seconds, and takes the Lease if they stand still. So writes that are a second apart get
+ * different seconds, even if our wall clock is behind the record. Returns the lowest such timestamp. */
+static int64_t visible_stamp(const struct election *e, leasehold_time now)
+{
+    bool is_used_up = now.boot_ns - e->writes.second_sent_ns >= NS_PER_S;
+    int64_t stamp_us = e->writes.second_us + (is_used_up ? US_PER_S : 0);
+
+    /* After a restart, holder and transitions stay. Then the new term must differ from the old one in one of its two times. */
+    const struct record *known = &e->observed.record;
+    if (has_our_identity(e, known) && !writes_is_named(e, known))
+        return time_max(stamp_us, record_whole_second(time_min(known->acquire_us, known->renew_us)) + US_PER_S);
+    return stamp_us;
+}
+
 /* Returns a timestamp above all those of our writes that are in the record or may still get there. A forgotten write may have been applied,
  * too, but it counts only after a unit of time. Otherwise many conflicts would push the timestamps of a dialect with whole seconds ahead of
  * the clock, and electors that compare them with their clock would wait too long. */
@@ -169,7 +188,11 @@ static int64_t next_stamp(const struct election *e, leasehold_time now)
     for (int i = 0; i < ELECTION_UNANSWERED_MAX; i++)
         if (e->writes.unanswered[i].stamp_us > highest)
             highest = e->writes.unanswered[i].stamp_us;
-    return record_next_stamp(now.wall_ns / NS_PER_US, e->observed.record.renew_us, highest, e->settings.stamp_unit_us);
+
+    int64_t now_us = now.wall_ns / NS_PER_US;
+    if (!e->settings.shared_object) /* client-go does not read a ConfigMap's records */
+        now_us = time_max(now_us, visible_stamp(e, now));
+    return record_next_stamp(now_us, e->observed.record.renew_us, highest, e->settings.stamp_unit_us);
 }
 
 bool writes_has_room(const struct election *e)
@@ -206,8 +229,7 @@ static void fill_record(struct election *e, int64_t stamp_us, int64_t duration_m
 
     if (purpose == ELECTION_ACQUIRE) {
         /* Kubernetes defines this field as the "number of transitions of a lease between holders". A new object has none yet. */
-        bool same_holder = known->kind == RECORD_HELD && strcmp(known->holder, e->identity) == 0;
-        bool grows = !same_holder && known->kind != RECORD_ABSENT && known->transitions < INT32_MAX;
+        bool grows = !has_our_identity(e, known) && known->kind != RECORD_ABSENT && known->transitions < INT32_MAX;
         e->term.transitions = known->transitions + grows;
         e->term.acquired_us = stamp_us;
         e->term.token = 0; /* a release with the token of an earlier term would look like a backup */
@@ -250,6 +272,10 @@ static void begin_epoch(struct election *e)
 void writes_send(struct election *e, leasehold_time now, enum election_purpose purpose, struct election_write *write)
 {
     int64_t stamp_us = next_stamp(e, now);
+    if (record_whole_second(stamp_us) != e->writes.second_us)
+        e->writes.second_sent_ns = now.boot_ns;
+    e->writes.second_us = record_whole_second(stamp_us);
+
     /* The work cannot be given an earlier deadline. So the lease for a slow server stays in the record until the usual one covers it. */
     leasehold_time covered = time_after(now, election_settings_kill_ns(&e->settings));
     bool is_covered = purpose != ELECTION_RENEW || time_reached_by_all(covered, e->term.kill_at);

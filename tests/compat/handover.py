@@ -240,11 +240,34 @@ def withdrawn(case: Case) -> None:
     Candidate(case.w, today, case.stamper, case.lock, outlive).works(workers + 1)
 
 
+def ahead(case: Case) -> None:
+    """The times in the Lease are an hour ahead. A standby that took a renewal or the release for a restore would wait for the long lease."""
+    path, stamp = path_of(case.lock), time.strftime("%Y-%m-%dT%H:%M:%S.000000Z", time.gmtime(time.time() + 3600))
+    released = {"holderIdentity": "", "leaseDurationSeconds": 1, "acquireTime": stamp, "renewTime": stamp}
+    case.w.request("POST", path.removesuffix("/g"), {"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": {"name": "g"}, "spec": released})
+    times = [stamp]
+
+    def has_new_time() -> bool:
+        times.append(case.w.request("GET", path)["spec"]["renewTime"])
+        return times[-1] != times[-2]
+
+    leader, standby = case.pair(LONG)
+    for _ in range(4):
+        wait_for(has_new_time, "a renewal")
+    leader.process.send_signal(signal.SIGTERM)
+    standby.works()
+    for _ in range(3):
+        wait_for(has_new_time, "a renewal of the next leader")
+    assert times == sorted(times), f"the times went back: {times}"
+    assert (leader.workers(), standby.workers()) == (1, 1), "a worker was restarted"
+
+
 def path_of(lock: str) -> str:
     return "/apis/coordination.k8s.io/v1/namespaces/default/leases/g" if lock == "lease" else "/api/v1/namespaces/default/configmaps/leaders"
 
 
-CASES: tuple[Callable[[Case], None], ...] = (frozen_beside_its_worker, frozen_with_its_worker, stopped, resigned, transferred, replaced, with_a_slot)
+CASES: tuple[Callable[[Case], None], ...] = (frozen_beside_its_worker, frozen_with_its_worker, stopped, resigned, transferred, replaced, with_a_slot,
+                                             ahead)
 # What f2666d0 did not have.
 LATER: tuple[Callable[[Case], None], ...] = (warm, checked, paused, released, slots)
 ALL = (outlived, withdrawn, *CASES, *LATER)
@@ -271,7 +294,7 @@ def main() -> int:
     with concurrent.futures.ThreadPoolExecutor(AT_ONCE) as pool:
         plays = []
         for scene in CASES_OF[old.name]:
-            for lock in LOCKS if scene not in (paused, outlived, withdrawn) else ("lease",):  # a ConfigMap does not allow these
+            for lock in LOCKS if scene not in (paused, outlived, withdrawn, ahead) else ("lease",):  # a ConfigMap does not allow these
                 for first, second in ((old, new), (new, old)):
                     name = f"{scene.__name__}, {lock}, from {first.name} to {second.name}"
                     if not sys.argv[3:] or any(word in name for word in sys.argv[3:]):

@@ -1019,6 +1019,20 @@ static void forgotten_create_never_looks_like_a_later_write(void **state)
     AT (21.3) { reads(forgotten, 12); starts_nothing(); asks_nothing(); wakes_at(36.3); }
 }
 
+/* Later than that, the next whole second tells them apart as well. */
+static void forgotten_create_never_looks_like_a_write_within_a_second(void **state)
+{
+    STAGE("a");
+    struct record theirs = stage_marked("b", 15, -10), released = stage_emptied(&theirs, true);
+    AT (0) { begins(); watch_stands(); reads_absent(); asks_create(); }
+    struct record forgotten = S->write.record;
+    AT (0.1) { write_times_out(); asks_read(); }
+    AT (0.2) { reads(theirs, 10); asks_nothing(); }
+    S->wall_shift_s = -0.5;                                        /* the wall clock stands still */
+    AT (0.5) { watch_tells(released, 11); asks_write(ELECTION_ACQUIRE, 11); }
+    assert_true(S->write.record.renew_us > forgotten.renew_us);
+}
+
 /* ---- durations that an operator or a webhook changes ---- */
 
 /* Without an author, nothing shows which of the two durations was edited. */
@@ -1448,6 +1462,7 @@ int main(void)
         cmocka_unit_test(release_that_was_put_back_frees_nothing),
         cmocka_unit_test(lock_that_is_gone_after_a_refused_create_had_a_holder),
         cmocka_unit_test(forgotten_create_never_looks_like_a_later_write),
+        cmocka_unit_test(forgotten_create_never_looks_like_a_write_within_a_second),
         cmocka_unit_test(mistyped_duration_without_an_author_is_waited_for),
         cmocka_unit_test(record_put_back_over_a_long_lease_does_not_shorten_it),
         cmocka_unit_test(next_holder_does_not_shorten_a_long_lease),

@@ -1053,6 +1053,59 @@ static void an_elector_that_counts_a_shorter_lease_of_its_own_is_excused(void **
     assert_int_equal(judge.counts.excused[LIMIT_OTHER_ELECTOR], 1);
 }
 
+/* The elector has a wall clock with this error, and A's is an hour ahead. */
+static void elector_with_wrong_clock_takes_it(int64_t error_ns)
+{
+    tell(0,
+         (struct fact){ .kind = FACT_PROCESS, .who = OTHER, .identity = "other", .foreign = true, .lease_ns = SECONDS(15), .flag = true });
+    struct record none = lock, ours = held("a", 1), theirs = held("other", 2);
+    tell(0.1, (struct fact){ .kind = FACT_APPLIED, .who = A, .before = &none, .after = &ours, .wall_error_ns = SECONDS(3600) });
+    tell(8, (struct fact){
+                .kind = FACT_APPLIED, .who = OTHER, .sent = SECONDS(8), .before = &ours, .after = &theirs, .wall_error_ns = error_ns });
+}
+
+static void an_elector_whose_clock_is_ahead_of_the_holders_is_excused(void **state)
+{
+    (void)state;
+    elector_with_wrong_clock_takes_it(SECONDS(3608));
+    assert_sound();
+    assert_int_equal(judge.counts.excused[LIMIT_OTHER_ELECTOR], 1);
+}
+
+static void an_elector_whose_clock_agrees_with_the_holders_is_no_excuse(void **state)
+{
+    (void)state;
+    elector_with_wrong_clock_takes_it(SECONDS(3600));
+    assert_broken(CHECK_REPLACE);
+}
+
+/* A acquires at 0 s, and its renewal adds a microsecond. client-go counts from the first write. A's clock may be slow by 1 %. */
+static void client_go_misses_a_renewal(double sent)
+{
+    tell(0, (struct fact){ .kind = FACT_PROCESS, .who = OTHER, .identity = "other", .foreign = true, .lease_ns = SECONDS(15) });
+    writes(0, 0.1, A, ELECTION_ACQUIRE);
+    struct record before = lock;
+    lock.renew_us++;
+    tell(2, (struct fact){
+                .kind = FACT_APPLIED, .who = A, .sent = SECONDS(sent), .purpose = ELECTION_RENEW, .before = &before, .after = &lock });
+    writes(15.1, 15.2, OTHER, ELECTION_ACQUIRE);
+}
+
+static void an_invisible_renewal_within_a_second_is_excused(void **state)
+{
+    (void)state;
+    client_go_misses_a_renewal(1.010);
+    assert_sound();
+    assert_int_equal(judge.counts.excused[LIMIT_OTHER_ELECTOR], 1);
+}
+
+static void an_invisible_renewal_after_a_second_is_no_excuse(void **state)
+{
+    (void)state;
+    client_go_misses_a_renewal(1.011);
+    assert_broken(CHECK_REPLACE);
+}
+
 /* ---- a worker that starts late ---- */
 
 static void a_newcomer_meets_a_late_worker(bool term_goes_on)
@@ -1271,6 +1324,10 @@ int main(void)
         cmocka_unit_test_setup(an_elector_that_does_not_wait_for_the_record_is_excused, setup),
         cmocka_unit_test_setup(an_elector_that_waits_for_the_record_is_no_excuse, setup),
         cmocka_unit_test_setup(an_elector_that_reads_true_stamps_is_no_excuse, setup),
+        cmocka_unit_test_setup(an_elector_whose_clock_is_ahead_of_the_holders_is_excused, setup),
+        cmocka_unit_test_setup(an_elector_whose_clock_agrees_with_the_holders_is_no_excuse, setup),
+        cmocka_unit_test_setup(an_invisible_renewal_within_a_second_is_excused, setup),
+        cmocka_unit_test_setup(an_invisible_renewal_after_a_second_is_no_excuse, setup),
         cmocka_unit_test_setup(an_elector_that_counts_a_shorter_lease_of_its_own_is_excused, setup),
         cmocka_unit_test_setup(a_late_worker_of_a_running_term_is_excused, setup),
         cmocka_unit_test_setup(a_late_worker_of_a_lost_term_is_seen, setup),
