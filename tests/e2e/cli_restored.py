@@ -2,6 +2,7 @@
 import json
 import pathlib
 import re
+import time
 
 from e2e.cli_world import World
 
@@ -27,6 +28,16 @@ class Restored(World):
         self.assertNotIn("who wrote", self.says("run", "g", *self.times, "--", "true"))
         self.assertEqual([entry["manager"] for entry in self.lease("g")["metadata"]["managedFields"]], ["leasehold"])
         self.assertNotIn("who wrote", self.says("doctor", "g"))
+
+    def test_a_renew_time_more_than_a_lease_ahead_gets_a_warning_and_the_same_exit_status(self) -> None:
+        for group, holder, hours, warns in (("near", "a", 1, False), ("far", "a", 3, True), ("free", "", 3, True)):
+            stamp = time.strftime("%Y-%m-%dT%H:%M:%S.000000Z", time.gmtime(time.time() + hours * 3600))
+            self.put_lease(group, {"holderIdentity": holder, "leaseDurationSeconds": 7200 if holder else 1, "renewTime": stamp})
+            status = self.leasehold("status", group, "-o", "name")
+            self.assertEqual((status.returncode, status.stdout), (0 if holder else 3, holder + "\n"))
+            for said in (status.stderr, self.says("doctor", group)):
+                self.assertEqual(bool(re.search(r"(?s)ahead: a clock is or was wrong.*--observe", said)), warns, said)
+        self.assertEqual(re.findall(r"(\w+): the renew time", self.says("status")), ["far", "free"])
 
     def test_each_lease_of_the_manifests_has_a_label(self) -> None:
         text = "---\n".join(path.read_text() for path in DEPLOY.glob("*.yaml"))

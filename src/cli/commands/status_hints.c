@@ -32,6 +32,16 @@ static void explain_silence(const struct list_row *row)
             until + sizeof "2026-12-24", row->facts.heirs_text);
 }
 
+static void explain_future_stamp(const struct list_row *row)
+{
+    char ahead[TEXT_AGE_SIZE];
+    if (!record_is_ahead(&row->facts.record, now_wall_us(), row->assumed_lease_ns))
+        return;
+    text_age(row->facts.record.renew_us - now_wall_us(), ahead);
+    cli_log("status", "%s: the renew time is %s ahead: a clock is or was wrong%s", row->group, ahead,
+            row->observed ? "" : "; with the group's name, --observe shows whether a leader renews it");
+}
+
 static void explain_wait(const struct list_row *row, const leasehold_options *o)
 {
     char why[MESSAGE_MAX], command[MESSAGE_MAX];
@@ -175,6 +185,7 @@ static void explain_rollout(const struct arguments *a, const struct list_row *ro
 void status_hints_print(const struct arguments *a, const struct list_row *row, bool is_in_detail)
 {
     explain_silence(row);
+    explain_future_stamp(row);
     explain_wait(row, a->options);
     explain_rollout(a, row, is_in_detail);
 }

@@ -168,6 +168,18 @@ static void judge_leader_settings(const struct doctor_lock *l, int64_t lease_ns,
     doctor_advise(r, "for the leader's figures, run `doctor` in its Pod, or give the same options");
 }
 
+/* Returns true if it has warned. */
+static bool judge_future_stamp(const struct doctor_lock *l, struct doctor_report *r)
+{
+    char ahead[SETTING_DURATION_MAX];
+    if (!record_is_ahead(&l->facts.record, l->now_us, l->assumed_lease_ns))
+        return false;
+    age_text(l->facts.record.renew_us - l->now_us, ahead);
+    doctor_find(r, DOCTOR_WARN, "lock", "the renew time in %s %s is %s ahead: a clock is or was wrong", l->kind, l->name, ahead);
+    doctor_advise(r, "`leasehold status %s --observe` shows whether a leader renews it", l->group);
+    return true;
+}
+
 static void judge_held(const struct doctor_lock *l, struct doctor_report *r)
 {
     const struct record *record = &l->facts.record;
@@ -187,7 +199,8 @@ static void judge_held(const struct doctor_lock *l, struct doctor_report *r)
             r, "check that a candidate runs, and that its log shows no failed write: a trial write does not reach etcd, which may be full");
         return;
     }
-    doctor_find(r, DOCTOR_OK, "lock", "%s leads with %s %s, renewed %s ago", record->holder, l->kind, l->name, age);
+    if (!judge_future_stamp(l, r))
+        doctor_find(r, DOCTOR_OK, "lock", "%s leads with %s %s, renewed %s ago", record->holder, l->kind, l->name, age);
     judge_leader_settings(l, lease_ns, r);
 }
 
@@ -199,6 +212,7 @@ static void judge_free(const struct doctor_lock *l, struct doctor_report *r)
         return;
     }
     doctor_find(r, DOCTOR_OK, "lock", "nobody leads: %s %s is free", l->kind, l->name);
+    judge_future_stamp(l, r);
 }
 
 static void judge_record(const struct doctor_lock *l, struct doctor_report *r)

@@ -475,6 +475,12 @@ static void the_lock(void **state)
     l.facts.record.renew_us = NOW_US - 16 * SECOND_US;
     doctor_judge_lock(&l, &r);
     found(&r, DOCTOR_WARN, "last renewed it 16s ago: nobody leads", "a candidate runs");
+    l.facts.record.renew_us = NOW_US + 15 * SECOND_US;
+    doctor_judge_lock(&l, &r);
+    found(&r, DOCTOR_OK, "a leads with Lease g", "");
+    l.facts.record.renew_us = NOW_US + 16 * SECOND_US;
+    doctor_judge_lock(&l, &r);
+    found(&r, DOCTOR_WARN, "the renew time in Lease g is 16s ahead", "leasehold status g --observe");
     l = held_lock();
     l.facts.record.transitions = 1000;
     l.facts.created_us = NOW_US - DAY_US;
