@@ -21,8 +21,27 @@ from website import Client
 POD = "reports-leasehold-preflight"
 SERVICE = "\n---\n{apiVersion: v1, kind: Service, metadata: {name: reports}, spec: {selector: {app: reports}, ports: [{port: 80, targetPort: 8080}]}}\n"
 SERVER = "echo 1 >/dev/shm/index.html && httpd -p 8080 -h /dev/shm && exec stamper /data/$(hostname)"
-OF_THE_NODE = {"memory", "priority", "freezer", "platform"}  # the warnings that the reference explains
+OF_THE_NODE = {"memory", "priority", "freezer", "platform"}  # the warnings that only the cluster's admin can end
 OF_THE_TEST = {"latency", "tls"}  # its server is busy, and has a certificate for two days
+# Users' scripts check without --live: by a dry run of the first step, and by the Pod that `preflight` prints.
+ONLY_UPDATES = """jq 'select(.kind | IN("Deployment", "StatefulSet", "Service"))'"""
+AWAIT_POD = f"kubectl wait -n shop pod/{POD} --for=jsonpath='{{.status.phase}}'=Succeeded --timeout=1m"
+CHECK = f"""leasehold inject app.yaml --image {STATIC} | kubectl create --dry-run=client -o json -f - \\
+  | {ONLY_UPDATES} | kubectl apply --dry-run=server -f - &&
+  leasehold preflight app.yaml --image {STATIC} | kubectl create -f - &&
+  {AWAIT_POD}
+"""
+CHECK_OF_A_CHART = f"""helm template -n shop reports ./chart --no-hooks \\
+  | leasehold inject --image {STATIC} -- reports-worker | kubectl create -n shop --dry-run=client -o json -f - \\
+  | {ONLY_UPDATES} | kubectl replace -n shop --dry-run=server -f - &&
+  helm template -n shop reports ./chart --no-hooks \\
+  | leasehold preflight --image {STATIC} -- reports-worker | kubectl create -n shop -f - &&
+  {AWAIT_POD}
+"""
+FINDINGS = f"""kubectl get -n shop pod/{POD}
+kubectl logs -n shop pod/{POD}
+kubectl delete -n shop pod,role,rolebinding,serviceaccount -l leasehold.dev/preflight
+"""
 
 
 class AdminsPage(Page):
@@ -51,8 +70,7 @@ class Reader:
     def __init__(self, place: Place, helm_version: int = 0) -> None:
         guide = Page(place, "docs/inject.md")
         self.place, self.page = place, AdminsPage(place, "docs/helm.md" if helm_version else guide.name, helm_version)
-        offline = Page(place, "docs/reference/inject.md").fences("Check a chart with kubectl" if helm_version else "Check with kubectl", "sh")
-        self.check_fence, self.findings_fence, *self.warnings_fences = offline
+        self.check_script = CHECK_OF_A_CHART if helm_version else CHECK
         _, self.command = guide.fences("Convert your Deployment", "sh")
         [self.removal] = Page(place, "docs/helm.md" if helm_version else "docs/operating.md").fences("Remove Leasehold", "sh")
         self.page.write("app.yaml", guide.fences("Check first", "yaml")[0] + SERVICE, self.add_server)
@@ -113,15 +131,15 @@ class Reader:
 
     def assert_passes(self, options: str = f"--image {STATIC}") -> str:
         """Returns the findings."""
-        done = self.run(self.check_fence.replace("--timeout=1m", f"--timeout={PATIENCE_S}s"), options)
-        findings = self.page.run(self.findings_fence).stdout
+        done = self.run(self.check_script.replace("--timeout=1m", f"--timeout={PATIENCE_S}s"), options)
+        findings = self.page.run(FINDINGS).stdout
         ensure(done.returncode == 0 and "condition met" in done.stdout, done.stdout + findings)
         return findings
 
     def assert_stops(self, options: str, *reasons: str) -> None:
-        """The check does not pass, and the commands of the guide show these reasons."""
-        done = self.run(self.check_fence.replace("--timeout=1m", "--timeout=1s"), options)
-        *reading, removal = self.findings_fence.splitlines()
+        """The check does not pass, and the commands of FINDINGS show these reasons."""
+        done = self.run(self.check_script.replace("--timeout=1m", "--timeout=1s"), options)
+        *reading, removal = FINDINGS.splitlines()
         shown = ""
 
         def shows_the_reasons() -> bool:
@@ -131,7 +149,7 @@ class Reader:
         wait_for(shows_the_reasons, lambda: f"{reasons} in {shown}", PATIENCE_S, 2)
         ensure(done.returncode != 0 and "condition met" not in done.stdout, done.stdout)
         if POD in self.place.names():
-            ensure(self.page.run(self.check_fence.split("&&")[-1].replace("--timeout=1m", "--timeout=1s")).returncode != 0, "the Pod has succeeded")
+            ensure(self.page.run(self.check_script.split("&&")[-1].replace("--timeout=1m", "--timeout=1s")).returncode != 0, "the Pod has succeeded")
         self.page.play_fence(removal, None)
 
 
@@ -207,10 +225,10 @@ def preflight_of_a_converted_workload(place: Place) -> None:
     term = place.lease()["spec"]["acquireTime"]
     with reader.undisturbed():
         assert_healthy(reader.assert_passes())
-        reader.page.play_fence(reader.check_fence.replace("--timeout=1m", f"--timeout={PATIENCE_S}s"), None)
-        done = reader.run(reader.check_fence, "--image 127.0.0.1:1/leasehold:1")
+        reader.page.play_fence(reader.check_script.replace("--timeout=1m", f"--timeout={PATIENCE_S}s"), None)
+        done = reader.run(reader.check_script, "--image 127.0.0.1:1/leasehold:1")
         ensure(done.returncode != 0 and "AlreadyExists" in done.stdout and "condition met" not in done.stdout, done.stdout)
-        reader.page.play_fence(reader.findings_fence, None)
+        reader.page.play_fence(FINDINGS, None)
     ensure(place.lease()["spec"]["acquireTime"] == term, f"the term has ended: {place.lease()}")
 
     reader.page.play_fence(second_step, None)
@@ -222,7 +240,6 @@ def preflight_with_helm(place: Place, version: int) -> None:
     with reader.undisturbed():
         assert_dry_run_stops(reader)
         assert_healthy(reader.assert_passes())
-        reader.page.play_fence(*reader.warnings_fences, None)
     reader.page.play("Check first", None)
 
     (reader.page.folder / "deploy").symlink_to(REPOSITORY / "deploy")
