@@ -1,5 +1,5 @@
 #!/bin/sh
-# Installs Helm, kustomize, nginx, Redis, Celery, and what a Kubernetes node needs beside the programs of tests/interop/build-server.sh: by
+# Installs Helm, Podman, kustomize, nginx, Redis, Celery, and what a Kubernetes node needs beside the programs of tests/interop/build-server.sh: by
 # micromamba, by pip and, without installing a package, from Debian. Prints their folder, which is in the same cache. What is there already is skipped.
 set -eu
 
@@ -63,6 +63,13 @@ if ! cmp -s "$requirements" "$out/celery/requirements.txt"; then
     /usr/bin/python3 -m venv --clear "$out/celery" >&2
     "$out/celery/bin/pip" install --quiet --disable-pip-version-check -r "$requirements" >&2
     cp "$requirements" "$out/celery"
+fi
+if [ ! -d "$out/podman" ]; then # scripts/deps.sh installs its libraries
+    new=$(mktemp -d "$out.XXXXXX")
+    trap 'rm -rf "$new"' EXIT
+    unpack podman conmon
+    mv -T "$new/debian" "$out/podman"
+    rm -r "$new"
 fi
 add_program kubernetes-node=$version kube-proxy kube-proxy
 add_program kustomize=5.8.1 kustomize kustomize

@@ -18,6 +18,7 @@ from typing import Callable
 
 import chart
 import clients
+import laptop
 import live_pod
 import outlive
 from applied import applied_deployment, applied_stateful_set
@@ -29,7 +30,6 @@ from guides import guides
 from hardened import hardened_with_kill, hardened_without_kill
 from interop.kubeconfig_hosts import other_hosts
 from interop.realserver import REPOSITORY
-from laptop import laptop
 from node import Node
 from page import Page
 from place import PATIENCE_S, Change, Object, Place, container_of, ensure, now, pod_of, start
@@ -339,7 +339,7 @@ LONG_TESTS: tuple[Test, ...] = (celery_beat, guides, alerts, alerts_without_pods
                                 hardened_with_kill, hardened_without_kill, preflight_stops_a_conversion, preflight_of_a_converted_workload, way_back,
                                 preflight_with_helm3, preflight_with_helm4, without_a_manifest, serving)
 TESTS: tuple[Test, ...] = (fast_failover, zone, service, sidecar, sidecar_contrib, sidecar_check, owned_lease, rollout, crash_release, removal, stop_signal, one_of,
-                           slots, configmap, pod_age, kubeconfigs, laptop, cron_job_is_replaced, cron_job_fails, cron_job_is_interrupted)
+                           slots, configmap, pod_age, kubeconfigs, cron_job_is_replaced, cron_job_fails, cron_job_is_interrupted)
 
 
 # ---- the run --------------------------------------------------------------------------------------------------------
@@ -349,7 +349,8 @@ def all_stories() -> dict[str, Story]:
     """The longest begin first. Those of outlive come last, since their Pods stay until the end."""
     def by_name(tests: tuple[Test, ...]) -> dict[str, Story]:
         return {test.__name__: test for test in tests}
-    return {**by_name(LONG_TESTS), **chart.stories(), **clients.stories(), **by_name(live_pod.TESTS), **by_name(TESTS), **outlive.stories()}
+    return {**by_name(LONG_TESTS), **by_name(laptop.TESTS), **chart.stories(), **clients.stories(), **by_name(live_pod.TESTS),
+            **by_name(TESTS), **outlive.stories()}
 
 
 def named(stories: list[Played], *beginnings: str) -> list[Played]:

@@ -56,7 +56,7 @@ class Page:
     def run(self, line: str) -> subprocess.CompletedProcess[str]:
         node = self.place.node
         kubectl = f'kubectl() {{ {node.programs}/kubectl --cache-dir={node.folder}/kube-cache --namespace={self.place.name} "$@"; }}'
-        environment = {"PATH": f"{node.leasehold.resolve().parent}:{os.environ['PATH']}", "HOME": str(self.folder),
+        environment = {"PATH": f"{self.folder}/bin:{node.leasehold.resolve().parent}:{os.environ['PATH']}", "HOME": str(self.folder),
                        "KUBECONFIG": str(node.kubeconfig()), "LEASEHOLD_NAMESPACE": self.place.name}
         return subprocess.run(["bash", "-o", "pipefail", "-c", f"{kubectl}\n{line}"], cwd=self.folder, env=environment, stdin=subprocess.DEVNULL,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)

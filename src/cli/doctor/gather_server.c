@@ -16,7 +16,8 @@
 
 static bool is_loopback(const char *host)
 {
-    return strcmp(host, "localhost") == 0 || strcmp(host, "::1") == 0 || strncmp(host, "127.", 4) == 0;
+    bool is_docker_host = strcmp(host, "host.docker.internal") == 0; /* as in deploy/leasehold-in-docker.sh */
+    return is_docker_host || strcmp(host, "localhost") == 0 || strcmp(host, "::1") == 0 || strncmp(host, "127.", 4) == 0;
 }
 
 /* A new Pod may have no network yet: its NetworkPolicy or the proxy of its mesh can be late. */
