@@ -48,7 +48,7 @@ static const struct command commands[] = {
     { "inject", "inject [FILE|-] [--image IMAGE] [OPTIONS] [-- CMD [ARGUMENTS]]",
       "convert a Deployment or StatefulSet to run as one active copy", inject, inject_flags, CANDIDATE, COMMAND_IS_FOR_POD,
       "live image replicas workload container no-sidecar outlive lease-duration",
-      "inject app.yaml --image registry.example.com/leasehold:" LEASEHOLD_VERSION_STRING " >reports.yaml" },
+      "inject app.yaml --image registry.example.com/leasehold:" LEASEHOLD_VERSION_STRING },
     { "preflight", "preflight [FILE|-] [--image IMAGE] [OPTIONS] [-- CMD [ARGUMENTS]]",
       "check a conversion by inject with --live, or print a Pod for that", preflight, preflight_flags, CANDIDATE, COMMAND_IS_FOR_POD,
       "live image replicas workload container no-sidecar outlive lease-duration",

@@ -238,7 +238,7 @@ PLAYED = [
 NOT_PLAYED = {
     "it has no work that needs the lock": {
         "docs/members.md": ["MEMBERS_CHANGED"], "docs/rust.md": ["let settings"], "include/leasehold/cluster.h": [""], "examples/observer.c": [""],
-        "examples/fencing/service.py": [""],
+        "examples/fencing/service.py": [""], "docs/reference/kubernetes.md": ["kubectl delete pod"],
         CRATE + "src/service.rs": [""], CRATE + "src/settings.rs": [""], "man/leasehold.1": ["on-change", "leader=$("],
     },
     "it shows one answer of the sidecar, and does no work": {"docs/sidecar.md": ["for=2s"]},

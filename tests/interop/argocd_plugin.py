@@ -232,7 +232,7 @@ def test_the_server_accepts_the_installation(server):
     server.kubectl("create", "namespace", "argocd")
     server.kubectl("-n", "argocd", "create", "-f", "-", stdin=json.dumps(REPO_SERVER | {"metadata": {"name": "argocd-repo-server"}}))
     for line in next(block.text for block in PAGE if block.mark == "install-plugin").splitlines():
-        server.kubectl(*line.replace("=deploy/", f"={REPOSITORY}/deploy/").split()[1:])
+        server.kubectl(*line.removesuffix("&&").replace("=deploy/", f"={REPOSITORY}/deploy/").split()[1:])
 
     pod = json.loads(server.kubectl("-n", "argocd", "get", "deployment/argocd-repo-server", "-o", "json"))["spec"]["template"]["spec"]
     assert {one["name"] for one in pod["containers"]} == {"web", "leasehold-plugin"}

@@ -17,7 +17,7 @@ import threading
 import pytest
 import yaml
 from interop.inject import add_namespace, run_inject
-from interop.realserver import REPOSITORY, RESTRICTED, ApiError
+from interop.realserver import RESTRICTED, ApiError
 from support import BUILD
 from support.process import wait_for
 
@@ -400,28 +400,6 @@ def test_the_goal_is_no_fault_of_a_running_workload(here):
     saved = here.get(WEB)
     assert "unconverted Pods" in run_inject(text_of(saved), GOAL).stderr
     here.check([saved], GOAL).expect()
-
-
-def test_the_manual_lets_nobody_skip_the_first_step_without_a_manifest(here):
-    get = "kubectl get deployment/reports service/reports -o yaml"
-    here.add(workload(name="reports"), marked(service(), name="reports"))
-    lines = [line for page in (REPOSITORY / "docs").rglob("*.md") if get in page.read_text() for line in page.read_text().splitlines()]
-
-    def run(line):
-        command = line.removesuffix(" | kubectl apply -f -").replace("REGISTRY", "example")
-        command = command.replace("kubectl ", f"kubectl --kubeconfig={here.server.kubeconfig(RESTRICTED)} --namespace={here.name} ")
-        return subprocess.run(command, shell=True, cwd=here.folder, env=here.environment(), capture_output=True, text=True, check=False)
-
-    sources = [get]
-    for line in lines:
-        if line.startswith(get) and ">" in line:
-            assert run(line).returncode == 0
-            sources.append(line.split(">")[-1].strip())
-    second_steps = [line for line in lines if re.match(r"(kubectl .*)?leasehold inject .*--replicas", line) and any(source in line for source in sources)]
-    assert second_steps
-    for line in second_steps:
-        done = run(line)
-        assert done.returncode != 0 and "unconverted Pods" in done.stderr, line
 
 
 # ---- what inject cannot see -----------------------------------------------------------------------------------------

@@ -65,14 +65,14 @@ def await_work(place: Place, app: Application) -> None:
 
 def camel_rollout(place: Place) -> None:
     app = Application(place)
-    place.shell(command_of_manual("kubectl create -f"))
+    place.shell(command_of_manual("kubectl create -f").replace("deployment.yaml", str(EXAMPLE / "deployment.yaml")))
     deploy(place, "1")
     await_answers_of_all_pods(place)
     for pod in place.names():
         wait_for(lambda pod=pod: "provider=camel" in place.kubectl("logs", pod), f"{pod} to see the label", PATIENCE_S, 1)
     ensure(not app.workers() and not place.holder(NAME), "a Pod leads while Camel's own election may still run")
 
-    place.shell(command_of_manual("provider-"))
+    place.shell(f"lease={NAME}\n" + command_of_manual("provider-"))
     await_work(place, app)
 
     deploy(place, "2")

@@ -68,7 +68,7 @@ class Page:
 
     def play_fence(self, fence: str, output: str | None) -> None:
         """The cluster follows a command with a delay. So a last line that only reads is repeated until the output is as shown, or it succeeds."""
-        fence = re.sub(r"&&\n +(?=kubectl logs )", "\n", fence)  # so that it can be repeated alone
+        fence = re.sub(r"&&\n +(?=kubectl logs |leasehold status )", "\n", fence)  # so that it can be repeated alone
         *lines, last = fence.replace("\\\n", " ").replace("&&\n", "&& ").splitlines()
         printed, complaint = "", ""
         for line in lines:

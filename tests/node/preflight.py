@@ -267,11 +267,11 @@ def preflight_with_helm4(place: Place) -> None:
 def way_back(place: Place) -> None:
     """With a manifest of the user, and with one from the cluster."""
     reader = Reader(place)
-    save, from_cluster, _ = Page(place, "docs/reference/inject.md").fences("Without a manifest", "sh")
+    save, from_cluster = Page(place, "docs/reference/inject.md").fences("Without a manifest", "sh")
     reader.page.play_fence(save, None)
     for file, first_step in ("app.yaml", reader.command), ("original.yaml", from_cluster):
         old = place.names()
-        done = reader.run(first_step.split("&&")[0], "--image 127.0.0.1:1/leasehold:1")
+        done = reader.run(first_step.rpartition("&&")[0], "--image 127.0.0.1:1/leasehold:1")
         ensure(done.returncode == 0, done.stdout)
         wait_for(lambda old=old: place.names() and not old & place.names(), "a new Pod in place of the old one", PATIENCE_S, 1)
         ensure("leasehold.dev/leader" in place.field("service/reports", "{.spec.selector}"), "the Service is unchanged")
@@ -283,19 +283,17 @@ def way_back(place: Place) -> None:
 
 
 def without_a_manifest(place: Place) -> None:
-    """The second step is refused until the first is done. The saved file undoes both."""
+    """The same commands take both steps. The saved file undoes both."""
     reader = Reader(place)
-    save, first_step, second_step = Page(place, "docs/reference/inject.md").fences("Without a manifest", "sh")
+    save, step = Page(place, "docs/reference/inject.md").fences("Without a manifest", "sh")
     reader.page.play_fence(save, None)
-    get = first_step.split(" | ")[0]
     [check] = reader.page.fences("Check first", "sh")
-    reader.page.play_fence(f"{get} | {check.replace(' app.yaml', '')}", None)
-    done = reader.page.run(second_step)
-    ensure(done.returncode != 0 and "may still have unconverted Pods" in done.stdout, done.stdout)
-    ensure(place.field("deployment/reports", "{.spec.replicas}") == "1", "the Deployment has got more Pods")
+    reader.page.play_fence(check.replace("app.yaml", "live.yaml"), None)
 
-    reader.page.play_fence(first_step, None)
-    reader.page.play_fence(second_step, None)
+    reader.page.play_fence(step, None)
+    ensure(place.field("deployment/reports", "{.spec.replicas}") == "1", "the Deployment has got more Pods")
+    await_only_ready_pods(place, 1)
+    reader.page.play_fence(step, None)
     await_only_ready_pods(place, 3)
     reader.await_answers()
 
