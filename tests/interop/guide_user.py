@@ -12,6 +12,7 @@ from interop.controllers import PATIENCE_S, Kubelet, lock_of, node_programs
 from interop.realserver import REPOSITORY
 from support import BUILD
 from support.manual import blocks_of
+from support.paste import paste
 from support.process import wait_for
 
 TOOLS = "kubectl", "helm3", "helm4"
@@ -66,12 +67,16 @@ class User:
         return [{"apiVersion": "v1", "kind": "Service", "metadata": {"name": "reports"}, "spec": {"selector": LABELS, "ports": [{"port": 80}]}},
                 {"apiVersion": "apps/v1", "kind": self.kind, "metadata": metadata, "spec": spec}, *self.more_objects]
 
-    def type(self, command: str) -> Done:
+    def type(self, command: str, shell: str | None = None) -> Done:
+        """With a shell, the command is pasted into it."""
         (self.folder / "app.yaml").write_text("\n---\n".join(map(json.dumps, self.manifests())))
         environment = {"HOME": str(self.folder), "KUBECONFIG": str(self.folder / "kubeconfig"), "KUBECACHEDIR": str(self.server.folder / "kube-cache"),
                        "PATH": f"{self.folder}:{BUILD.resolve()}:{self.server.programs}:{os.environ['PATH']}"}
-        done = subprocess.run(["sh", "-c", command], cwd=self.folder, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True,
-                              check=False, timeout=PATIENCE_S)
+        if shell:
+            done = paste(shell, command, self.folder, environment)
+        else:
+            done = subprocess.run(["sh", "-c", command], cwd=self.folder, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True,
+                                  check=False, timeout=PATIENCE_S)
         self.history.append(f"$ {command}\n{done.stderr}status {done.returncode}")
         return done
 
