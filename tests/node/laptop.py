@@ -227,19 +227,20 @@ def assert_proxy_refuses(place: Place, kubeconfig: str) -> None:
 
 
 def laptop_proxy(place: Place) -> None:
-    """The proxy lives as long as the command, and so lets the check remove its objects after Ctrl-C."""
+    """The proxy lives as long as the command, and so lets the check remove its objects after Ctrl-C, or when the terminal closes."""
     def objects() -> str:
         return place.kubectl("get", "pods,roles,rolebindings,serviceaccounts", "-l", LABEL, "-o", "name")
 
     laptop = Laptop(place)
     (laptop.home / "app.yaml").write_text(DEPLOYMENT + "      schedulerName: absent\n")
-    with laptop.job(f"leasehold preflight --live app.yaml {IMAGE}") as check:
-        kubeconfig = laptop.await_kubeconfig()
-        wait_for(lambda: "pod/" in objects(), "the Pod of the check", PATIENCE_S, 0.3)
-        os.killpg(check.pid, signal.SIGINT)
-        finish(check, 128 + signal.SIGINT)
-    ensure(not objects(), f"Ctrl-C has left {objects()}")
-    laptop.await_cleanup(kubeconfig)
+    for number in signal.SIGINT, signal.SIGHUP:
+        with laptop.job(f"leasehold preflight --live app.yaml {IMAGE}") as check:
+            kubeconfig = laptop.await_kubeconfig()
+            wait_for(lambda: "pod/" in objects(), "the Pod of the check", PATIENCE_S, 0.3)
+            os.killpg(check.pid, number)
+            finish(check, 128 + number)
+        ensure(not objects(), f"{number.name} has left {objects()}")
+        laptop.await_cleanup(kubeconfig)
 
     with laptop.job(f"leasehold watch reports --kubeconfig {place.node.kubeconfig()}") as watch:
         kubeconfig = laptop.await_kubeconfig()
