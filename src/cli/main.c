@@ -50,7 +50,7 @@ static const struct command commands[] = {
       "live image replicas workload container no-sidecar outlive lease-duration",
       "inject app.yaml --image registry.example.com/leasehold:" LEASEHOLD_VERSION_STRING },
     { "preflight", "preflight [FILE|-] [--image IMAGE] [OPTIONS] [-- CMD [ARGUMENTS]]",
-      "check a conversion by inject with --live, or print a Pod for that", preflight, preflight_flags, CANDIDATE, COMMAND_IS_FOR_POD,
+      "check a conversion by inject with --live, or print a Pod for that", preflight, inject_flags, CANDIDATE, COMMAND_IS_FOR_POD,
       "live image replicas workload container no-sidecar outlive lease-duration",
       "preflight app.yaml --image registry.example.com/leasehold:" LEASEHOLD_VERSION_STRING " >check.yaml" },
     { "candidate", "candidate GROUP [OPTIONS]", "campaign without a program, and print events for a script", cli_candidate, candidate_flags,
@@ -236,7 +236,6 @@ int main(int argc, char **argv)
 {
     fill_standard_descriptors();
     memcpy(inject_flags, run_flags, FLAGS * sizeof *run_flags);
-    memcpy(preflight_flags, inject_flags, FLAG_LIVE * sizeof *inject_flags);
     memcpy(doctor_flags, run_flags, FLAGS * sizeof *run_flags);
     /* kubectl finds its plugins by their file names. */
     const char *slash = argc > 0 ? strrchr(argv[0], '/') : NULL, *called = slash ? slash + 1 : argc > 0 ? argv[0] : "";

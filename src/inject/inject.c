@@ -47,6 +47,7 @@ char *inject_render(struct inject *j, const struct inject_needs *needs)
     if (json_array_size(j->refusals) > 0)
         return NULL;
 
+    inject_copy_uids(j);
     if (j->request->is_preflight)
         preflight_replace_documents(j);
     char *text = stream_write(j->documents);

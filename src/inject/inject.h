@@ -30,6 +30,7 @@ struct inject_request {
     bool is_live;
     bool keeps_replicas; /* the input counts as if it had `kept_replicas`, unless it has 0 */
     int kept_replicas;
+    json_t *updated;     /* objects of the cluster, whose uids the output gets */
     bool defers_outlive; /* the options of --outlive are for a later step */
 
     /* Also for --live. These change the messages, but never the output. */

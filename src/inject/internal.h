@@ -60,6 +60,7 @@ void inject_insert(struct inject *j, json_t *object);
 /* running.c */
 /* Sets `inputs`, and adds to `objects` those of the cluster that the input lacks. */
 void inject_add_cluster(struct inject *j);
+void inject_copy_uids(struct inject *j);
 
 /* rollout.c */
 /* Gives the input the number of Pods that the request wants to keep. */

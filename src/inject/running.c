@@ -111,6 +111,15 @@ bool running_may_have_unwrapped_pods(json_t *workload, bool is_wrapped)
     return is_first_step && (!is_observed || tree_number(status, "updatedReplicas", 0) == 0);
 }
 
+/* The server rejects an update with another object's uid. So the output cannot reach a namespace or cluster that was not read. */
+void inject_copy_uids(struct inject *j)
+{
+    TREE_EACH (running, j->request->updated) {
+        json_t *manifest = inject_find_nearby(j, tree_text(running, "kind"), tree_text(running, "metadata.name"));
+        tree_set(manifest, "metadata.uid", json_incref(tree_get(running, "metadata.uid")));
+    }
+}
+
 void inject_add_cluster(struct inject *j)
 {
     json_t *others = json_array();

@@ -1,11 +1,6 @@
 #include "cli/inject/command.h"
 
 #include "cli/inject/messages.h"
-#include "inject/preflight.h"
-
-#define PREFLIGHT_HEAD                                                                                                                     \
-    "# Only for `kubectl create`: as a post-renderer or in Git, this would replace your application.\n"                                    \
-    "# To remove it, in its namespace: kubectl delete pod,role,rolebinding,serviceaccount -l " PREFLIGHT_LABEL "\n"
 
 struct setting inject_flags[INJECT_FLAGS + 1] = {
     [FLAG_IMAGE] = { "image", 0, "IMAGE",
@@ -24,41 +19,27 @@ struct setting inject_flags[INJECT_FLAGS + 1] = {
     [FLAG_RESOURCES] = { "helper-resources", 0, "LIST", .help = "requests and limits of the added containers, like cpu=50m,memory=32Mi",
                          .traits = SETTING_IS_NEWER },
     [FLAG_LIVE] = { "live", 0, NULL,
-                    .help = "print the step that is safe now in the cluster that --kubeconfig, --context and -n choose; run it twice to "
-                            "convert",
+                    .help = "ask the cluster that --kubeconfig, --context and -n choose; inject prints the step that is safe now, so run "
+                            "it twice to convert; preflight checks both steps, runs the Pod, and prints the findings, with -v all of them",
                     .traits = SETTING_IS_NEWER },
 };
 
-static int filter(const struct call *call)
+/* Converts the input without knowledge of the cluster, and prints it or passes it on to `live`, which is NULL without --live. */
+static int convert(struct call *call, live_function *live)
 {
     struct conversion c;
-    conversion_make(call, &call->request, &c);
-    if (c.code == EXIT_OK) {
-        messages_print_notes(call->arguments, &c.result);
-        fputs(call->request.is_preflight ? PREFLIGHT_HEAD : "", stdout);
-        fputs(c.output, stdout);
-    } else {
-        messages_print_failure(call->arguments, &c);
-    }
-    conversion_free(&c);
-    return c.code;
-}
-
-static int ask_cluster(struct call *call, live_function *live)
-{
-    struct conversion input;
     struct inject_request request = call->request;
-    request.is_preflight = false;
-    request.is_live = true;
-    conversion_make(call, &request, &input);
+    request.is_live = live != NULL;
+    request.is_preflight = request.is_preflight && !live;
+    conversion_make(call, &request, &c);
     call->has_warned = true;
 
-    int code = input.code;
-    if (input.is_complete && code != EXIT_USAGE)
-        code = live(call, &input.result);
+    int code = c.code;
+    if (live && c.is_complete && code != EXIT_USAGE)
+        code = live(call, &c.result);
     else
-        messages_print_failure(call->arguments, &input);
-    conversion_free(&input);
+        messages_print_result(call->arguments, &c);
+    conversion_free(&c);
     return code;
 }
 
@@ -68,7 +49,7 @@ int cli_inject(struct arguments *a, const struct command *run, const struct comm
     struct call call = { .arguments = a, .run = run, .release = release, .default_image = default_image };
     int code = call_read(&call);
     if (code == EXIT_OK)
-        code = a->values[FLAG_LIVE] ? ask_cluster(&call, live) : filter(&call);
+        code = convert(&call, a->values[FLAG_LIVE] ? live : NULL);
     call_free(&call);
     return code;
 }

@@ -1,12 +1,9 @@
 #include "cli/inject/live.h"
 
-#include <stdlib.h>
-
 #include "cli/inject/scope.h"
 #include "cli/inject/messages.h"
 #include "cli/inject/step.h"
 #include "cli/output/log.h"
-#include "inject/stream.h"
 #include "inject/tree.h"
 
 /* ---- reading: each function returns false after printing an error ---- */
@@ -36,26 +33,19 @@ static bool read_pods(const struct cluster_client *c, json_t **ret)
     return *ret || answer.status == CLUSTER_FORBIDDEN || fail(c, "Pods", &answer);
 }
 
-/* ---- the output ---- */
-
-/* The server rejects an update with another object's uid. So the step cannot reach a namespace or cluster that we have not read. */
-static void copy_uid(json_t *manifest, json_t *running)
+/* Appends the cluster's copies of the input's Services to `objects`. */
+static bool read_services(const struct cluster_client *c, const struct inject *input, json_t *objects)
 {
-    if (tree_get(running, "metadata.uid"))
-        tree_set(manifest, "metadata.uid", json_incref(tree_get(running, "metadata.uid")));
-}
-
-static bool copy_uids_of_services(const struct cluster_client *c, const struct inject *j)
-{
-    TREE_EACH (service, j->services) {
+    TREE_EACH (service, input->services) {
         json_t *running = NULL;
         if (cluster_is_in_namespace(c, service) && !read_object(c, service, &running))
             return false;
-        copy_uid(service, running);
-        json_decref(running);
+        json_array_append_new(objects, running);
     }
     return true;
 }
+
+/* ---- the output ---- */
 
 static void announce(const struct cluster_client *c, const struct step_facts *f, const struct step *s)
 {
@@ -72,19 +62,8 @@ static void announce(const struct cluster_client *c, const struct step_facts *f,
             tree_text(f->input->workload, "kind"), f->input->name, advice);
 }
 
-static int print_manifests(const struct inject *j)
-{
-    char *text = stream_write(j->documents);
-    if (!text) {
-        cli_log("inject", "out of memory");
-        return EXIT_FAILED;
-    }
-    fputs(text, stdout);
-    free(text);
-    return EXIT_OK;
-}
-
-static int print_step(const struct call *call, const struct cluster_client *c, const struct step_facts *f)
+/* `running` has the objects of the cluster that the step updates. */
+static int print_step(const struct call *call, const struct cluster_client *c, const struct step_facts *f, json_t *running)
 {
     struct step step;
     step_decide(f, &step);
@@ -93,28 +72,24 @@ static int print_step(const struct call *call, const struct cluster_client *c, c
         return EXIT_FAILED;
     }
 
-    /* If the input forbids the standbys, the user must learn that before the first step restarts the worker. */
+    /* If the input forbids the standbys, the user must learn that before the first step restarts the worker. So repeat
+     * the conversion that has failed, whose remedies can now name the cluster. */
+    if (f->replicas && json_array_size(f->input->refusals) > 0)
+        step = (struct step){ .replicas = f->replicas };
+
     struct conversion made;
     struct inject_request request = step_request(f, &step, call->request);
-    bool forbids_standbys = f->replicas && json_array_size(f->input->refusals) > 0;
-    if (forbids_standbys)
-        request = step_request(f, &(struct step){ .replicas = f->replicas }, call->request);
+    request.updated = running;
     conversion_make(call, &request, &made);
-
-    int code = EXIT_FAILED;
-    if (made.code != EXIT_OK) {
-        messages_print_failure(call->arguments, &made);
-        if (json_array_size(f->input->refusals) == 0)
-            cli_log("inject", "the cluster needs the %s step, which these reasons concern; if you know better, omit --live",
-                    step.replicas ? "second" : "first");
-    } else if (copy_uids_of_services(c, &made.result)) {
-        copy_uid(made.result.workload, f->workload);
+    if (made.code == EXIT_OK)
         announce(c, f, &step);
-        messages_print_notes(call->arguments, &made.result);
-        code = print_manifests(&made.result);
-    }
+    messages_print_result(call->arguments, &made);
+
+    if (made.code != EXIT_OK && json_array_size(f->input->refusals) == 0)
+        cli_log("inject", "the cluster needs the %s step, which these reasons concern; if you know better, omit --live",
+                step.replicas ? "second" : "first");
     conversion_free(&made);
-    return code;
+    return made.code;
 }
 
 /* ---- the command ---- */
@@ -128,8 +103,12 @@ static int ask_cluster(const struct call *call, const struct inject *input, cons
                             .names_namespace = scope->names_namespace,
                             .cluster_options = c->options };
 
-    bool is_read = read_object(c, input->workload, &f.workload) && read_pods(c, &f.pods);
-    int code = is_read ? print_step(call, c, &f) : EXIT_FAILED;
+    json_t *running = json_array();
+    bool is_read = read_object(c, input->workload, &f.workload) && read_pods(c, &f.pods) && read_services(c, input, running);
+    json_array_append(running, f.workload);
+
+    int code = is_read ? print_step(call, c, &f, running) : EXIT_FAILED;
+    json_decref(running);
     json_decref(f.workload);
     json_decref(f.pods);
     return code;

@@ -5,9 +5,14 @@
 
 #include "cli/output/log.h"
 #include "cli/output/text.h"
+#include "inject/preflight.h"
 #include "inject/tree.h"
 
-void messages_print_notes(const struct arguments *a, const struct inject *j)
+#define PREFLIGHT_HEAD                                                                                                                     \
+    "# Only for `kubectl create`: as a post-renderer or in Git, this would replace your application.\n"                                    \
+    "# To remove it, in its namespace: kubectl delete pod,role,rolebinding,serviceaccount -l " PREFLIGHT_LABEL "\n"
+
+static void print_notes(const struct arguments *a, const struct inject *j)
 {
     if (j->uses_default_image)
         cli_log(a->command->name, "using the image %s; give --image for another one", j->request->default_image);
@@ -77,8 +82,13 @@ static void print_refusals(const struct inject *j, const struct arguments *a)
     print_next_try(j, a);
 }
 
-void messages_print_failure(const struct arguments *a, const struct conversion *c)
+void messages_print_result(const struct arguments *a, const struct conversion *c)
 {
+    if (c->code == EXIT_OK) {
+        print_notes(a, &c->result);
+        printf("%s%s", c->request.is_preflight ? PREFLIGHT_HEAD : "", c->output);
+        return;
+    }
     print_refusals(&c->result, a);
     if (c->lacks_image)
         flags_refuse(a, CALL_NEEDS_IMAGE);

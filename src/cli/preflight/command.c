@@ -16,14 +16,6 @@
 
 enum { USUAL_REPLICAS = 3 };
 
-struct setting preflight_flags[INJECT_FLAGS + 1] = {
-    [FLAG_LIVE] = { "live", 0, NULL,
-                    .help =
-                        "check both steps in the cluster that --kubeconfig, --context and -n choose, run the Pod, and print the findings; "
-                        "-v prints all, and --replicas names the goal",
-                    .traits = SETTING_IS_NEWER },
-};
-
 struct check {
     const struct call *call;
     const struct inject *input; /* converted without knowledge of the cluster */

@@ -4,9 +4,6 @@
 
 #include "cli/inject/call.h"
 
-/* The options of `inject`, which main() fills in, but with another help for --live. */
-extern struct setting preflight_flags[];
-
 /* A live_function of cli/inject/command.h. */
 int preflight_check(const struct call *call, const struct inject *input);
 
