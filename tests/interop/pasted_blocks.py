@@ -142,6 +142,9 @@ def test_the_way_back_from_a_failed_second_step(kubelet: Kubelet, shell: str) ->
     assert "annotated" in reader.must(reader.follow("reference/inject.md", "desired-replicas-")).stdout
     with kubelet.ending_pods(reader.namespace):
         wait_for(lambda: all(map(can_start, reader.items("Pod"))), "the end of the new Pods", PATIENCE_S, 0.1)
+    reader.must(reader.follow("reference/inject.md", "desired-replicas-"))
+    reader.settle()
+    assert len(reader.pods()) == 1, reader.story()
 
 
 @each_shell
