@@ -72,7 +72,7 @@ static void check_vertical(struct inject *j, json_t *scaler)
 void inject_check_autoscalers(struct inject *j)
 {
     TREE_EACH (object, j->objects) {
-        if (refers_to_workload(j, object, "spec.scaleTargetRef"))
+        if (refers_to_workload(j, object, "spec.scaleTargetRef") && !j->request->ignores_autoscalers)
             check_horizontal(j, object);
         if (tree_is(object, "kind", "VerticalPodAutoscaler") && refers_to_workload(j, object, "spec.targetRef"))
             check_vertical(j, object);

@@ -91,8 +91,6 @@ void inject_read_command(struct inject *j)
     if (label && tree_is(label, "", ""))
         inject_check_no_label(j);
     json_object_update(j->options, j->request->options);
-    if (j->request->defers_outlive)
-        inject_defer_outlive(j->options);
 
     if (json_array_size(j->request->command) > 0) {
         json_array_clear(j->command);

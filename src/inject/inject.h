@@ -30,8 +30,9 @@ struct inject_request {
     bool is_live;
     bool keeps_replicas; /* the input counts as if it had `kept_replicas`, unless it has 0 */
     int kept_replicas;
-    json_t *updated;     /* objects of the cluster, whose uids the output gets */
-    bool defers_outlive; /* the options of --outlive are for a later step */
+    json_t *updated;          /* objects of the cluster, whose uids the output gets */
+    bool ignores_autoscalers; /* a later step is checked against them */
+    bool defers_outlive;      /* the options of --outlive are for a later step */
 
     /* Also for --live. These change the messages, but never the output. */
     json_t *cluster;             /* the objects of the namespace, by which the output is also judged; NULL: not known */

@@ -98,7 +98,6 @@ void inject_announce_rollout(struct inject *j);
 
 /* outlive.c */
 bool inject_outlives(const struct inject *j);
-void inject_defer_outlive(json_t *options);
 void inject_complete_outlive(struct inject *j);
 void inject_mount_key(struct inject *j);
 /* Lets the Role, its binding and the account survive an uninstall. `name` is that of the objects that we add. */

@@ -24,15 +24,13 @@ static void forget(struct inject *j, const char *option)
         json_object_del(j->options, option);
 }
 
-void inject_defer_outlive(json_t *options)
-{
-    json_object_del(options, "--outlive");
-    json_object_del(options, "--outlive-key-file");
-    json_object_del(options, "--outlive-address");
-}
-
 void inject_complete_outlive(struct inject *j)
 {
+    if (j->request->defers_outlive) {
+        json_object_del(j->options, "--outlive");
+        json_object_del(j->options, "--outlive-key-file");
+        json_object_del(j->options, "--outlive-address");
+    }
     if (json_is_false(tree_get(j->options, "--outlive"))) {
         forget(j, "--outlive-key-file");
         forget(j, "--outlive-address");

@@ -61,22 +61,23 @@ bool running_selects(json_t *workload, json_t *object)
     return is_live_pod(object);
 }
 
-static bool is_run(json_t *words, size_t at)
+/* A webhook may put its own program first, and move our command into the args. */
+static json_t *wrapped_container(json_t *object)
 {
-    return tree_is(json_array_get(words, at), "", PROGRAM) && tree_is(json_array_get(words, at + 1), "", "run");
+    TREE_EACH (container, tree_get(inject_pods_of(object).spec, "containers"))
+        if (tree_find(tree_get(container, "command"), "", PROGRAM) || tree_find(tree_get(container, "args"), "", PROGRAM))
+            return container;
+    return NULL;
 }
 
-/* A webhook may put its own program first, and move our command into the args. */
 json_t *running_arguments(json_t *object)
 {
     json_t *words = json_array(), *arguments = json_array();
-    TREE_EACH (container, tree_get(inject_pods_of(object).spec, "containers")) {
-        json_array_extend(words, tree_get(container, "command"));
-        json_array_extend(words, tree_get(container, "args"));
-    }
+    json_array_extend(words, tree_get(wrapped_container(object), "command"));
+    json_array_extend(words, tree_get(wrapped_container(object), "args"));
 
     size_t at = 0;
-    while (at < json_array_size(words) && !is_run(words, at))
+    while (at < json_array_size(words) && !tree_is(json_array_get(words, at), "", PROGRAM))
         at++;
     for (at += 2; at < json_array_size(words) && !tree_is(json_array_get(words, at), "", "--"); at++)
         json_array_append(arguments, json_array_get(words, at));
@@ -86,10 +87,13 @@ json_t *running_arguments(json_t *object)
 
 bool running_is_wrapped(json_t *object)
 {
-    json_t *arguments = running_arguments(object);
-    bool is_wrapped = json_array_size(arguments) > 0;
-    json_decref(arguments);
-    return is_wrapped;
+    return wrapped_container(object) != NULL;
+}
+
+bool running_has_plain_container(json_t *object, const char *name)
+{
+    json_t *container = tree_find(tree_get(inject_pods_of(object).spec, "containers"), "name", name);
+    return container && container != wrapped_container(object);
 }
 
 bool running_has_releaser(json_t *object)

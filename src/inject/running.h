@@ -17,6 +17,7 @@ bool running_selects(json_t *workload, json_t *object);
 /* Returns a new array of the words between `leasehold run` and "--". It is empty if `object` is not wrapped. */
 json_t *running_arguments(json_t *object);
 bool running_is_wrapped(json_t *object);
+bool running_has_plain_container(json_t *object, const char *name);
 bool running_has_releaser(json_t *object);
 
 /* Only a workload that comes from the server can show this. `is_wrapped` describes its template. */

@@ -19,8 +19,8 @@ struct setting inject_flags[INJECT_FLAGS + 1] = {
     [FLAG_RESOURCES] = { "helper-resources", 0, "LIST", .help = "requests and limits of the added containers, like cpu=50m,memory=32Mi",
                          .traits = SETTING_IS_NEWER },
     [FLAG_LIVE] = { "live", 0, NULL,
-                    .help = "ask the cluster that --kubeconfig, --context and -n choose; inject prints the step that is safe now, so run "
-                            "it twice to convert; preflight checks both steps, runs the Pod, and prints the findings, with -v all of them",
+                    .help = "ask the cluster that --kubeconfig, --context and -n choose. With it, inject prints the step that is safe now, "
+                            "and preflight checks both steps and runs the Pod. -v prints all findings",
                     .traits = SETTING_IS_NEWER },
 };
 

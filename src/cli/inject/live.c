@@ -86,7 +86,7 @@ static int print_step(const struct call *call, const struct cluster_client *c, c
     messages_print_result(call->arguments, &made);
 
     if (made.code != EXIT_OK && json_array_size(f->input->refusals) == 0)
-        cli_log("inject", "the cluster needs the %s step, which these reasons concern; if you know better, omit --live",
+        cli_log("inject", "this refusal is for the %s step, which the cluster needs now; if you know better, omit --live",
                 step.replicas ? "second" : "first");
     conversion_free(&made);
     return made.code;

@@ -56,11 +56,17 @@ static bool may_do_same_work(const struct step_facts *f, json_t *pod)
     return running_selects(f->input->workload, pod) && !belongs_to_other_workload(f, pod);
 }
 
+/* `object` is a workload or a Pod. */
+static bool has_lock(const struct step_facts *f, json_t *object)
+{
+    return lock_is_same(object, f->input->workload) && !running_has_plain_container(object, tree_text(f->input->container, "name"));
+}
+
 /* Returns the name of such a Pod, or NULL. */
 static const char *find_pod_without_lock(const struct step_facts *f)
 {
     TREE_EACH (pod, f->pods)
-        if (may_do_same_work(f, pod) && !lock_is_same(pod, f->input->workload))
+        if (may_do_same_work(f, pod) && !has_lock(f, pod))
             return tree_text(pod, "metadata.name");
     return NULL;
 }
@@ -88,13 +94,14 @@ static void keep_step(const struct step_facts *f, struct step *s)
 
 static void choose(const struct step_facts *f, struct step *s)
 {
-    if (s->has_proof && f->replicas) {
+    bool has_standbys = s->has_proof && rolls(f->workload);
+    if (f->replicas && (s->has_proof || input_is_second_step(f))) {
         s->replicas = f->replicas;
-    } else if (s->has_proof && input_is_second_step(f) && !rolls(f->workload)) {
+    } else if (input_is_second_step(f) && !has_standbys) {
         s->replicas = at_least_one(replicas_of(f->input->original));
     } else if (running_is_wrapped(f->workload)) {
         keep_step(f, s);
-    } else if (!f->workload && f->replicas && is_stateful_set(f)) { /* whose first step must have one Pod */
+    } else if (s->is_idle && f->replicas && is_stateful_set(f)) { /* whose first step must have one Pod */
         s->keeps_replicas = true;
         s->kept_replicas = 1;
     }
@@ -105,13 +112,18 @@ static void choose(const struct step_facts *f, struct step *s)
 static bool changes_lock(const struct step_facts *f, struct step *s)
 {
     char old[MESSAGE_MAX], new[MESSAGE_MAX], command[MESSAGE_MAX];
-    if (!running_is_wrapped(f->workload) || lock_is_same(f->workload, f->input->workload))
+    if (!running_is_wrapped(f->workload) || has_lock(f, f->workload))
         return false;
 
-    set_cause(s, "the lock of %s would change from %s to %s, so two workers could run", f->input->name, lock_describe(f->workload, old),
-              lock_describe(f->input->workload, new));
-    set_remedy(s, "repeat the --lock, --lock-name or --one-of of the last update; to change the lock, first run `%s --cascade=foreground`",
-               step_kubectl(f, "delete", command));
+    if (lock_is_same(f->workload, f->input->workload))
+        set_cause(s, "%s is converted, but its container %s runs without the lock", f->input->name, tree_text(f->input->container, "name"));
+    else
+        set_cause(s, "the lock of %s would change from %s to %s, so two workers could run", f->input->name, lock_describe(f->workload, old),
+                  lock_describe(f->input->workload, new));
+    set_remedy(
+        s,
+        "repeat the --lock, --lock-name, --one-of or --container of the last update; to change them, first run `%s --cascade=foreground`",
+        step_kubectl(f, "delete", command));
     return true;
 }
 
@@ -148,11 +160,13 @@ static bool skips_first_step(const struct step_facts *f, struct step *s)
     return true;
 }
 
-/* Returns the field of the cluster's workload, unless the input replaces it. */
+/* Returns the field as it will be after the step. Returns NULL if src/inject judges it, as it does for an unconverted input. */
 static json_t *field_after_step(const struct step_facts *f, const char *path)
 {
     json_t *own = tree_get(f->input->original, path);
-    return own ? own : tree_get(f->workload, path);
+    if (!own)
+        return tree_get(f->workload, path);
+    return running_is_wrapped(f->input->original) ? own : NULL;
 }
 
 static bool replaces_no_pod(const struct step_facts *f, struct step *s)
@@ -232,7 +246,7 @@ void step_decide(const struct step_facts *f, struct step *ret)
     const char *pod = find_pod_without_lock(f);
     bool may_have_such_pod = pod || running_may_have_unwrapped_pods(f->workload, is_converted);
 
-    *ret = (struct step){ .has_proof = is_converted && !may_have_such_pod };
+    *ret = (struct step){ .has_proof = is_converted && !may_have_such_pod, .is_idle = !is_converted && !may_have_such_pod };
     choose(f, ret);
     ret->safety = judge(f, pod, may_have_such_pod, ret);
 }
@@ -240,13 +254,15 @@ void step_decide(const struct step_facts *f, struct step *ret)
 struct inject_request step_request(const struct step_facts *f, const struct step *s, struct inject_request request)
 {
     bool is_applied_by_server = tree_find(tree_get(f->workload, "metadata.managedFields"), "operation", "Apply");
+    bool precedes_second_step = f->replicas && !s->replicas;
 
     request.is_preflight = false;
     request.is_live = true;
     request.cluster_options = f->cluster_options;
     request.needs_no_patch = !is_applied_by_server || running_is_wrapped(f->workload);
     request.assumes_replicas = request.replicas == 0;
-    request.defers_outlive = f->replicas && !s->replicas;
+    request.defers_outlive = precedes_second_step;
+    request.ignores_autoscalers = precedes_second_step && s->is_idle; /* they can add only converted Pods */
     request.replicas = s->replicas;
     request.keeps_replicas = s->keeps_replicas;
     request.kept_replicas = s->kept_replicas;

@@ -32,6 +32,7 @@ struct step {
     enum step_safety safety;
     char cause[MESSAGE_MAX], remedy[MESSAGE_MAX]; /* unless it is safe */
     bool has_proof;
+    bool is_idle;        /* the workload is new or unconverted, and has no Pod without the lock */
     int replicas;        /* of the second step; 0: this is the first step */
     bool keeps_replicas; /* the output has `kept_replicas`, and not those of the input */
     int kept_replicas;

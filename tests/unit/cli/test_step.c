@@ -202,15 +202,40 @@ static void the_lock_counts_and_not_its_options(void **state)
     EXPECT(SECOND, RUNNING("old, --lock-name, mine"), .option = "--lock-name", .value = "mine");
     EXPECT(SECOND, RUNNING("app, --lock=configmap, --lock-name=leaders"), .option = "--lock", .value = "configmap");
 
-    EXPECT("unsafe: the lock of app would change from Lease mine to Lease app, so two workers could run: repeat the --lock, --lock-name or "
-           "--one-of of the last update; to change the lock, first run `kubectl --context=c --namespace=shop delete deployment/app "
-           "--cascade=foreground`",
-           RUNNING("app, --lock-name=mine"));
+    EXPECT(
+        "unsafe: the lock of app would change from Lease mine to Lease app, so two workers could run: repeat the --lock, --lock-name, "
+        "--one-of or --container of the last update; to change them, first run `kubectl --context=c --namespace=shop delete deployment/app "
+        "--cascade=foreground`",
+        RUNNING("app, --lock-name=mine"));
     EXPECT("unsafe: the lock of app would change from Lease mine", RUNNING("app, --lock-name, mine"));
     EXPECT("unsafe: the lock of app would change from Lease a, Lease b to", RUNNING("'--one-of=a,b'"), .option = "--one-of", .value = "a");
     EXPECT("unsafe: the lock of app would change from group old of ConfigMap leaders to group app of ConfigMap leaders",
            RUNNING("old, --lock=configmap"), .option = "--lock", .value = "configmap");
     EXPECT("unsafe: the lock", .workload = DEPLOYMENT(RECREATE, RUNS("app, --lock=configmap")));
+}
+
+#define HELPER "{name: helper, image: helper, command: [/.leasehold/bin/leasehold, run, app, --, help]}"
+#define WRONG_CONTAINER "containers: [" HELPER ", {name: app, image: app, command: [work]}]"
+
+static void the_lock_must_guard_the_same_container(void **state)
+{
+    (void)state;
+    EXPECT("unsafe: app is converted, but its container app runs without the lock", .replicas = 3,
+           .workload = DEPLOYMENT(RECREATE, WRONG_CONTAINER));
+    EXPECT(FIRST, .replicas = 3, .workload = DEPLOYMENT(RECREATE, LOCKED), .pods = POD(WRONG_CONTAINER));
+    EXPECT(SECOND, .replicas = 3, .workload = DEPLOYMENT(RECREATE, "containers: [" HELPER "]")); /* it only gets another name */
+}
+
+#define SCALER "{kind: HorizontalPodAutoscaler, metadata: {name: h}, spec: {scaleTargetRef: {name: app}, minReplicas: 3, maxReplicas: 3}}"
+
+static void without_pods_the_input_may_be_written_for_the_second_step(void **state)
+{
+    (void)state;
+    static const char scaled[] = DEPLOYMENT("replicas: 1, ", PLAIN) "\n---\n" SCALER;
+    EXPECT("first 1", .input = SET("replicas: 3, ", PLAIN), .replicas = 3, .workload = SET("replicas: 0, ", PLAIN));
+    EXPECT(FIRST, .input = scaled, .replicas = 3);
+    EXPECT(FIRST ", but HorizontalPodAutoscaler h keeps app at 3 Pods, which works only together with --replicas 3: until", .input = scaled,
+           .replicas = 3, .workload = DEPLOYMENT("", PLAIN));
 }
 
 static void rolling_updates_never_get_the_first_step(void **state)
@@ -271,6 +296,10 @@ static void the_first_step_must_replace_the_pod(void **state)
     EXPECT(keeps, .input = set, .workload = SET("updateStrategy: {rollingUpdate: {partition: 1}}, ", PLAIN));
     EXPECT("unsafe: app has volumeClaimTemplates", .input = set, .workload = SET("volumeClaimTemplates: [{}], ", PLAIN));
 
+    EXPECT("unsafe: app is paused", .input = DEPLOYMENT(RECREATE "paused: true, ", LOCKED), .workload = DEPLOYMENT("", PLAIN));
+
+    EXPECT("first Recreate, but app is paused, so its Pods would stay unconverted: remove spec.paused",
+           .input = DEPLOYMENT("paused: true, ", PLAIN), .workload = DEPLOYMENT("paused: true, ", PLAIN));
     EXPECT("first Recreate", .input = DEPLOYMENT("paused: false, ", PLAIN), .workload = DEPLOYMENT("paused: true, ", PLAIN));
     EXPECT(SECOND, .workload = DEPLOYMENT("paused: true, replicas: 3, ", LOCKED), .pods = POD(LOCKED));
 }
@@ -305,6 +334,8 @@ int main(void)
         cmocka_unit_test(at_0_the_input_decides),
         cmocka_unit_test(with_replicas_outlive_waits_for_the_second_step),
         cmocka_unit_test(the_lock_counts_and_not_its_options),
+        cmocka_unit_test(the_lock_must_guard_the_same_container),
+        cmocka_unit_test(without_pods_the_input_may_be_written_for_the_second_step),
         cmocka_unit_test(rolling_updates_never_get_the_first_step),
         cmocka_unit_test(an_input_that_is_a_second_step_needs_proof),
         cmocka_unit_test(a_missing_workload_may_have_left_pods),
