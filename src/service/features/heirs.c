@@ -200,8 +200,9 @@ static void on_message(struct heirs *h, const char *from, const struct heir_mess
 {
     struct known *k = find_known(h, m->from);
     int64_t now_ns = service_now(h->group->service).boot_ns;
-    /* A standby that gets no answers repeats its last promise. We may have forgotten that one, if there are many standbys. */
-    bool has_new_promise = m->echo.boot_ns > k->promised_ns && now_ns - m->echo.boot_ns <= silence_ns(h);
+    /* A standby that gets no answers repeats its last promise. If we know no earlier one, only its age shows that. */
+    bool is_recent = m->echo.boot_ns && now_ns - m->echo.boot_ns <= silence_ns(h);
+    bool has_new_promise = k->promised_ns ? m->echo.boot_ns > k->promised_ns : is_recent;
     k->promised_ns = time_max(k->promised_ns, m->echo.boot_ns);
 
     /* While we cannot reach the server either, it is none the worse for being unable to take over. */

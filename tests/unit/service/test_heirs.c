@@ -290,6 +290,22 @@ static void test_an_old_promise_makes_no_heir(void **state)
     end();
 }
 
+/* A leader that is frozen most of the time reads each promise late. */
+static void test_a_further_promise_counts_even_if_it_is_old(void **state)
+{
+    (void)state;
+    begin(0);
+    struct call *put = script_take(w, "PUT", "/leases/g");
+    script_answer(w, put, 200, script_stored(put, 11));
+    script_event(w, LEASEHOLD_EVENT_STARTED_LEADING);
+    receive(B, "10.0.0.2:1", 1, once, time_after(w->now, -12 * NS_PER_S));
+    receive(B, "10.0.0.2:1", 1, once, time_after(w->now, -12 * NS_PER_S));
+    assert_int_equal(election_wanted_heirs(&g->election)[0], 0);
+    receive(B, "10.0.0.2:1", 1, once, time_after(w->now, -11 * NS_PER_S));
+    assert_int_equal(election_wanted_heirs(&g->election)[0], B);
+    end();
+}
+
 /* Nobody would take over from it, and the others would wait for the long lease. */
 static void test_a_candidate_that_would_not_take_over_is_no_heir(void **state)
 {
@@ -382,6 +398,7 @@ int main(void)
         cmocka_unit_test(test_a_leader_names_heirs_on_other_machines_first),
         cmocka_unit_test(test_a_leader_names_heirs_in_other_places_first),
         cmocka_unit_test(test_an_old_promise_makes_no_heir),
+        cmocka_unit_test(test_a_further_promise_counts_even_if_it_is_old),
         cmocka_unit_test(test_a_candidate_that_would_not_take_over_is_no_heir),
         cmocka_unit_test(test_a_standby_says_whether_it_is_able_to_take_over),
         cmocka_unit_test(test_nobody_promises_to_a_leader_that_is_asked_to_hand_over),
