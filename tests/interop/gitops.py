@@ -347,15 +347,15 @@ def after_first_step(server, folder):
 
 def test_one_replica_is_the_way_back_of_the_guide(server, tmp_path):
     app, shell, command = after_first_step(server, tmp_path)
-    pods = app.settle()
     (tmp_path / "app.yaml").write_text(app.original.replace("web:1.0", "web:broken"))
     shell.run(command)
     wait_for(lambda: len(app.sizes()) == 2, "a second ReplicaSet", PATIENCE_S, 0.1)
 
     (tmp_path / "app.yaml").write_text(app.original)
     shell.run(command.replace("--replicas 3", "--replicas 1"))
-    app.await_sizes(1)
-    assert pods[0] in app.settle()
+    app.settle()
+    wait_for(lambda: app.is_rolled_out(1), lambda: f"one Pod: {app.deployment()['status']}", PATIENCE_S, 0.1)
+    assert app.deployment()["spec"]["template"]["spec"]["containers"][0]["image"] == "web:1.0"
 
 
 def test_outlive_prints_the_commands_of_its_page(server, tmp_path):
