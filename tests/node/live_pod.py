@@ -116,7 +116,12 @@ def finish(process: subprocess.Popen[str], status: int, *texts: str) -> str:
 
 
 def await_line(process: subprocess.Popen[str], text: str) -> None:
-    ensure(any(text in line for line in process.stdout or ()), f"the check has ended without {text!r}")
+    lines = []
+    for line in process.stdout or ():
+        if text in line:
+            return
+        lines.append(line)
+    raise AssertionError(f"the check has ended without {text!r}:\n{''.join(lines)}")
 
 
 @contextlib.contextmanager
@@ -293,7 +298,8 @@ def live_many_workloads(place: Place) -> None:
     with contextlib.closing(place.node.connect(PATIENCE_S)) as connection:
         create("zoo", {"app": "reports", "part": "zoo"})
     user.check(1, "zoo")
-    place.node.request("DELETE", path, timeout_s=PATIENCE_S)
+    while place.node.request("DELETE", f"{path}?limit=100", timeout_s=PATIENCE_S)["items"]:  # a busy server cannot delete all in one request
+        pass
 
 
 TESTS = (live_many_workloads, live_failures, live_other_checks, live_healthy, live_without_node, live_new_release, live_webhooks, live_signals)
