@@ -27,12 +27,16 @@ static bool lives(const struct judge *j, int who)
     return j->ledger[who].used && !j->ledger[who].gone;
 }
 
+static bool may_have_slow_lease(const struct gap_process *p, int64_t at)
+{
+    return p->hindered_at && at <= time_max(p->able_at, p->hindered_at + GAP_SLOW_LEASE_NS);
+}
+
 /* A candidate waits for its own lease when an empty Lease changes. Until it has recovered from a fault, that can be the lengthened one.
  * It also waits that much longer for a late answer. */
 static bool may_wait_for_slow_lease(const struct gap *g, const struct gap_process *p)
 {
-    int64_t recovered_at = time_max(p->able_at, p->hindered_at + GAP_SLOW_LEASE_NS);
-    return g->is_empty && p->hindered_at && recovered_at >= g->changed_at;
+    return g->is_empty && may_have_slow_lease(p, g->changed_at);
 }
 
 /* Returns true when all the time that the bound allows has passed since `since`. */
@@ -52,7 +56,8 @@ static bool is_long_ago(const struct judge *j, int who, int64_t since)
 static bool is_overdue(const struct judge *j, int who)
 {
     const struct gap_process *p = &j->gap.process[who];
-    return lives(j, who) && !p->asked_at && is_long_ago(j, who, p->able_at);
+    bool waits_for_edit = j->now <= p->waits_until + j->ledger[who].lease_ns;
+    return lives(j, who) && !p->asked_at && !waits_for_edit && is_long_ago(j, who, p->able_at);
 }
 
 /* Returns a bit for the last leader, and for each of its heirs. */
@@ -234,6 +239,18 @@ static void note_old_edit(struct judge *j, int who)
         j->gap.process[who].doubts = 2;
 }
 
+/* The wait for an edit goes on if another candidate leads and releases meanwhile, also without the option. */
+static void note_met_edit(struct gap *g, const struct fact *f)
+{
+    struct gap_process *p = &g->process[f->who];
+    if (f->version.resource_version != g->edited_version || p->met_edit == g->edited_version)
+        return;
+
+    p->met_edit = g->edited_version;
+    if (may_have_slow_lease(p, f->at))
+        p->waits_until = f->at + GAP_SLOW_LEASE_NS;
+}
+
 static void note_process(struct judge *j, const struct fact *f)
 {
     struct gap_process *p = &j->gap.process[f->who];
@@ -265,6 +282,7 @@ static void note_process(struct judge *j, const struct fact *f)
         note_version(&j->gap, f);
         note_leader(j, f);
         note_old_edit(j, f->who);
+        note_met_edit(&j->gap, f);
         break;
     case FACT_SUCCEEDS:
         j->gap.process[f->other].end_known_to |= bit(f->who);

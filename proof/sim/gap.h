@@ -25,6 +25,8 @@ enum gap_exception {
 struct gap_process {
     int64_t hindered_at;
     int64_t able_at;       /* from then on it campaigns, and has recovered from all faults */
+    int64_t waits_until;   /* for the edit `met_edit`, if it may have had the lengthened lease when it met it */
+    uint64_t met_edit;     /* the version of the last edit that it has received */
     int64_t led_at;        /* when its last term began or resumed */
     int64_t hears_at;      /* from then on no message between it and another candidate was lost */
     int64_t follows_since; /* when it first received a record of the leader `follows` */
