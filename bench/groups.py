@@ -7,9 +7,9 @@ Requests are those of the server's counters, six PUTs of a Lease a minute among 
 threads by the scheduler's account. Memory a group is what N groups have more than one, by N - 1. `lost` are terms that had to begin anew: any
 says that the machine was too busy, and that the other figures are of no use.
 
-With --slow, a proxy delays each answer once all groups are led. A leader only writes, so this is a server with slow writes. `connections`
-were opened meanwhile. `lost` is counted after the delay, once the server shows a leader of every Lease. Then the delay returns, and
-`unreleased` Leases still had a holder after TERM.
+With --slow, a proxy delays each answer once all groups are led and have settled. A leader only writes, so this is a server with slow writes.
+`connections` were opened meanwhile. `lost` is counted after the delay, once the server shows a leader of every Lease. Then the delay returns,
+and `unreleased` Leases still had a holder after TERM.
 """
 import argparse
 import pathlib
@@ -25,6 +25,7 @@ from support.proxy import Proxy
 
 ALL_LEAD_WITHIN_S = 120
 SETTLE_S = 8  # watches stand, and the first renewals have been
+IDLE_CLOSED_S = 15  # the further connections that the acquisitions have opened are closed again
 SLOW = ((256, 500), (500, 150), (1000, 150))  # Leases, and milliseconds for a write
 MEASURES = {"groups_lease": ("lease", "leases", (OURS, PEER)), "groups_configmap": ("configmap", "configmaps", (OURS,))}
 
@@ -87,6 +88,7 @@ def lead_slowly(world, kind, groups, late_ms, seconds):
         server.write_kubeconfig(ADMIN, port=proxy.port, token=server.tokens[ADMIN])
         with Crowd(kind, world, name, groups=groups) as crowd:
             wait_for(lambda: len({term.group for term in crowd.terms()}) == groups, f"a leader of each of {groups} groups", ALL_LEAD_WITHIN_S)
+            time.sleep(IDLE_CLOSED_S)
             terms, connections = len(crowd.terms()), proxy.next_server
             proxy.late_s[server.port] = late_ms / 1000
             time.sleep(seconds)
