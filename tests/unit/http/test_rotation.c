@@ -10,9 +10,11 @@
 #include <cmocka.h>
 
 #include "harness.h"
+#include "http/window.h"
 #include "kube/credential.h"
 
-enum { REQUESTS = 200, CONNECTIONS = HTTP_LOCK_CONNECTIONS_MAX };
+/* A longer queue would get further connections whenever the machine delays the server. */
+enum { REQUESTS = WINDOW_LONG_QUEUE, CONNECTIONS = HTTP_LOCK_CONNECTIONS_MAX };
 
 static struct server server;
 static struct client client;
