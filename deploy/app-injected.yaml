@@ -115,7 +115,7 @@ spec:
       serviceAccount: reports-leasehold
       initContainers:
       - name: leasehold-install
-        image: REGISTRY/leasehold:0.1.6
+        image: REGISTRY/leasehold:0.1.7
         args:
         - install
         - /.leasehold/bin/leasehold
