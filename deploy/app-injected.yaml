@@ -90,6 +90,8 @@ spec:
               fieldPath: metadata.labels['pod-template-hash']
         - name: LEASEHOLD_IN_APPLICATION
           value: "yes"
+        - name: LEASEHOLD_UNREADY_IF_STRANDED
+          value: "yes"
         volumeMounts:
         - name: leasehold-bin
           mountPath: /.leasehold/bin

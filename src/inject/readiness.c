@@ -3,6 +3,7 @@
 
 #define PATH "readinessProbe.httpGet.path"
 #define BY_WORKER "/readyz?worker"
+#define STRANDED_VARIABLE "LEASEHOLD_UNREADY_IF_STRANDED" /* an older image would reject the option */
 
 enum {
     USUAL_HEALTHY_S = 5,               /* the default of --healthy-after */
@@ -43,8 +44,19 @@ void inject_plan_readiness(struct inject *j)
         inject_warn(j, "standbys also pass minReadySeconds: if a new worker must survive that long, give --healthy-after=%llds", own_s);
 }
 
+/* A StatefulSet replaces no Pod while one is unready, so the restart that cures it would never begin. A warm standby may serve requests. */
+static void report_stranded_leader(struct inject *j)
+{
+    json_t *env = tree_get(j->container, "env");
+    if (!tree_is(j->workload, "kind", "Deployment") || tree_is_true(j->options, "--warm"))
+        tree_remove(env, STRANDED_VARIABLE);
+    else if (!tree_find(env, "name", STRANDED_VARIABLE))
+        tree_put(j->container, "env", json_pack("{ss ss}", "name", STRANDED_VARIABLE, "value", "yes"));
+}
+
 void inject_set_readiness(struct inject *j, const struct inject_needs *needs)
 {
+    report_stranded_leader(j);
     if (tree_is(j->container, PATH, "/readyz") || tree_is(j->container, PATH, BY_WORKER))
         tree_set(j->container, PATH, json_string(j->serves_in_trial ? BY_WORKER : "/readyz"));
     if (!tree_is(j->container, PATH, BY_WORKER))

@@ -126,6 +126,30 @@ def test_the_second_step_keeps_the_pod_of_the_first(own, options):
         assert template(inject("--replicas=3", *options.split(), text=text)) == template(first)
 
 
+STRANDED = 'name: LEASEHOLD_UNREADY_IF_STRANDED value: "yes"'
+
+
+@pytest.mark.parametrize("step", [(), ("--replicas=1",), ("--replicas=3",)])
+def test_only_a_deployment_without_warm_reports_a_stranded_leader(step):
+    assert flat(inject(*step)).count(STRANDED) == 1
+    assert "--unready-if-stranded" not in inject(*step)  # an older image would reject it
+    assert "STRANDED" not in inject(*step, "--warm")
+    assert "STRANDED" not in inject(*step, text=APP.replace("kind: Deployment", "kind: StatefulSet"))
+
+
+def test_a_second_pass_decides_again_about_a_stranded_leader():
+    first = inject()
+    assert "STRANDED" not in inject(text=first.replace("kind: Deployment", "kind: StatefulSet"))
+    assert "STRANDED" not in inject("--warm", text=first)
+    assert inject("--warm=no", text=inject("--warm", text=first)) == first
+
+
+def test_the_user_can_keep_a_stranded_leader_ready():
+    output = inject(text=APP + '        env: [{name: LEASEHOLD_UNREADY_IF_STRANDED, value: "no"}]\n')
+    assert re.findall(r"STRANDED value: (\S+)", flat(output)) == ['"no"']
+    assert "as a variable" in refusal("--unready-if-stranded")
+
+
 def test_min_ready_seconds_follow_later_changes():
     three = inject("--replicas=3")
     assert readiness(inject("--healthy-after=1m", text=three)) == ("/readyz?worker", "65", "1m")

@@ -105,6 +105,21 @@ class Revisions(Workers):
         self.assertNotIn("is proven", self.log("bad"))
         self.assert_no_overlap("old", "bad")
 
+    @pytest.mark.timed
+    def test_a_stranded_leader_is_unready_until_the_server_accepts_it(self) -> None:
+        self.environment["LEASEHOLD_UNREADY_IF_STRANDED"] = "yes"
+        self.start_proven("a", "--user-agent=pod-a")
+        self.start("b", "--user-agent=pod-b")
+        self.answers("b", "200 ok")
+        self.fault(action="refuse", code=401, user_agent="pod-")
+        for path in "/readyz?worker", "/readyz":
+            self.answers("a", "503 no worker runs here", path)
+            self.assertEqual(self.get("b", path), "200 ok\n")
+        self.assertEqual(self.get("a", "/livez"), "200 ok\n")
+
+        self.request("DELETE", "/leasehold/faults")
+        self.answers("a", "200 ok", "/readyz?worker")
+
     def test_a_trial_does_not_wait_for_the_delay_of_the_liveness_probe(self) -> None:
         probed = self.folder / "probed"
         probe = {"exec": {"command": ["touch", str(probed)]}, "initialDelaySeconds": 600, "timeoutSeconds": 60}

@@ -32,7 +32,7 @@ const char *flags_objection_for_pod(const char *name)
           "inject contacts no server without --live, and the Pods use their service account; give it to kubectl or Helm" },
         { "config", "the Role and the releaser depend on the settings in that file; give them as options" },
         { "identity local-lock revision", "each Pod gets its own; omit it" },
-        { "in-application", "inject sets it as a variable; omit it" },
+        { "in-application unready-if-stranded", "inject sets it as a variable; omit it" },
         { "once-every", "Kubernetes would restart the container after each run; use a CronJob" },
     };
     for (size_t i = 0; i < sizeof objections / sizeof *objections; i++)

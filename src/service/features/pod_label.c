@@ -94,6 +94,10 @@ static void on_label(struct notice *n, const struct transport_answer *a)
         return;
     }
 
+    for (const leasehold_group *g = n->service->groups; g; g = g->next)
+        if (pod_label_is_shared(l, g))
+            pod_label_of(g)->is_shown = l->sends_label;
+
     /* The label had to change again while this request was under way. */
     if (!l->settled) {
         send_label(l);
@@ -118,9 +122,9 @@ static void send_label(struct pod_label *l)
     l->settled = true;
 
     const leasehold_group *leading = pod_label_find_leading(l);
-    bool is_shown = leading && !pod_label_of(leading)->is_withheld;
+    l->sends_label = leading && !pod_label_of(leading)->is_withheld;
     struct notice_request request = { .method = "PATCH", .content_type = "application/merge-patch+json", .path = l->path };
-    request.body = notice_label_body(l->key, is_shown ? l->value : NULL, &request.body_size);
+    request.body = notice_label_body(l->key, l->sends_label ? l->value : NULL, &request.body_size);
     if (!notice_send(&l->notice, &request, on_label))
         try_again_later(l);
 }

@@ -13,6 +13,8 @@ struct pod_label {
     char key[SETTING_LABEL_MAX + 1], value[SETTING_LABEL_MAX + 1];
     bool wanted; /* the Pod should have the cost, and the label unless it is withheld */
     bool is_withheld;
+    bool sends_label;       /* the newest request adds the label */
+    bool is_shown;          /* so did the last successful one, of any group that shares the label */
     bool drains_with_label; /* see settings/traits.h */
     bool settled;           /* the newest request asks for the state in `wanted`, and has not failed */
     uint32_t failures;      /* in a row */

@@ -286,6 +286,7 @@ static void stateful_sets(void **state)
 {
     (void)state;
     const char *kind = "kind: StatefulSet";
+    CHECK(.top = kind, .container = "env: [{name: LEASEHOLD_UNREADY_IF_STRANDED, value: 'yes'}]", .lacks = "STRANDED");
     CHECK(.top = kind, .has = "controller-revision-hash", .lacks = "strategy");
     CHECK(.top = kind, .request.replicas = 3, .has = "replicas: 3", .lacks = "strategy");
     CHECK(.top = kind, .request.replicas = 1, .note = "no old Pod");
