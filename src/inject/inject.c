@@ -27,6 +27,7 @@ bool inject_plan(const struct inject_request *request, const char *text, size_t 
     inject_add_cluster(ret);
     inject_read_command(ret);
     inject_check_hazards(ret);
+    inject_check_hooks(ret);
     inject_take_probes(ret);
     inject_route_services(ret);
     inject_complete_command(ret);

@@ -14,6 +14,13 @@
 
 enum { INJECT_MESSAGE_MAX = 4096, INJECT_MESSAGES_MAX = 100 };
 
+/* What --live has read. A field is NULL if the object is missing, or if the user may not read it. Other objects may be in the lists. */
+struct inject_running {
+    json_t *workload;
+    json_t *account;         /* the service account that the input names */
+    json_t *pods, *services; /* of the namespace */
+};
+
 /* Borrowed until inject_free(). */
 struct inject_request {
     const char *image;                /* NULL: keep that of an earlier pass, or else use the default */
@@ -28,8 +35,9 @@ struct inject_request {
 
     /* For --live, where the caller chooses the step and says what follows it. */
     bool is_live;
-    bool keeps_replicas; /* the input counts as if it had `kept_replicas`, unless it has 0 */
+    bool keeps_replicas; /* the input counts as if it had `kept_replicas` */
     int kept_replicas;
+    struct inject_running running;
     json_t *updated;          /* objects of the cluster, whose uids the output gets */
     bool ignores_autoscalers; /* a later step is checked against them */
     bool defers_outlive;      /* the options of --outlive are for a later step */
@@ -87,5 +95,8 @@ bool inject_plan(const struct inject_request *request, const char *text, size_t 
 /* Returns YAML, which the caller frees, or NULL if there are refusals. */
 char *inject_render(struct inject *j, const struct inject_needs *needs);
 void inject_free(struct inject *j);
+
+/* Returns the service account that the template names, or "". */
+const char *inject_account_of(const struct inject *j);
 
 #endif

@@ -22,6 +22,7 @@
 #define TOKEN_VOLUME "leasehold-token"
 #define KEY_VOLUME "leasehold-key"
 #define SYNC_OPTIONS "argocd.argoproj.io/sync-options"
+#define SYNC_WAVE "argocd.argoproj.io/sync-wave"
 #define RBAC "rbac.authorization.k8s.io"
 #define POD_LABELS "spec.template.metadata.labels"
 
@@ -81,8 +82,6 @@ void inject_complete_command(struct inject *j);
 void inject_move_to_variable(struct inject *j, const char *option, const char *variable, const char *value);
 
 /* rights.c */
-/* Returns the service account that the template names, or "". */
-const char *inject_account_of(const struct inject *j);
 void inject_bind(json_t *binding, const char *role, const char *account);
 
 /* port.c */
@@ -107,6 +106,7 @@ void inject_advise_outlive(struct inject *j, const struct inject_needs *needs);
 void inject_check_network(struct inject *j);                                   /* network.c */
 void inject_allow_kill(struct inject *j);                                      /* capabilities.c */
 void inject_check_hazards(struct inject *j);                                   /* hazards.c */
+void inject_check_hooks(struct inject *j);                                     /* hooks.c */
 void inject_take_probes(struct inject *j);                                     /* probes.c */
 void inject_replace_probes(struct inject *j);                                  /* kubelet.c */
 void inject_set_resources(struct inject *j);                                   /* resources.c */

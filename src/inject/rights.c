@@ -1,21 +1,34 @@
 /* The service account of the Pods, its token, and its Role. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/dns.h"
 #include "inject/internal.h"
+#include "inject/running.h"
 
 enum { TOKEN_LIFE_S = 3607 }; /* that of the automatic token; the server extends only tokens with this value */
+
+static long wave_of(json_t *object)
+{
+    return strtol(tree_annotation(object, SYNC_WAVE), NULL, 10);
+}
 
 /* Returns the object of an earlier pass, or adds one. It gets the labels of the workload, so that selectors and pruning find it. */
 static json_t *own_object(struct inject *j, const char *version, const char *kind, const char *name)
 {
     json_t *object = inject_find_nearby(j, kind, name);
-    if (!object) {
+    bool is_new = !object;
+    if (is_new) {
         object = json_pack("{ss ss s{ss sO* sO*}}", "apiVersion", version, "kind", kind, "metadata", "name", name, "namespace",
                            tree_get(j->workload, "metadata.namespace"), "labels", tree_get(j->workload, "metadata.labels"));
         inject_insert(j, object);
     }
     tree_add_item(object, SYNC_OPTIONS, "PruneLast=true"); /* if the server rejects a revert, the Pods still need it */
+
+    /* Argo CD begins a later wave only when the workload is healthy, which needs this object. */
+    const char *wave = tree_annotation(j->workload, SYNC_WAVE);
+    if (is_new || wave_of(object) > wave_of(j->workload))
+        tree_annotate(object, SYNC_WAVE, wave[0] ? json_string(wave) : NULL);
     return object;
 }
 
@@ -128,6 +141,25 @@ void inject_bind(json_t *binding, const char *role, const char *account)
     tree_put(binding, "subjects", json_pack("{ss ss}", "kind", "ServiceAccount", "name", account));
 }
 
+/* The binding changes at once, but the old Pods must lead until the new ones are proven. `name` is that of the objects that we add. */
+static void bind_running_pods(struct inject *j, json_t *binding, const char *name, const char *new_account)
+{
+    TREE_EACH (pod, j->request->running.pods) {
+        const char *account = tree_text(pod, "spec.serviceAccountName");
+        bool needs_role = running_is_pod_of(j->workload, pod) && running_is_wrapped(pod);
+        if (!needs_role || !account[0] || strcmp(account, new_account) == 0)
+            continue;
+
+        inject_bind(binding, name, account);
+        if (strcmp(account, name) == 0) /* Helm would delete it */
+            own_object(j, "v1", "ServiceAccount", name);
+        inject_warn(j,
+                    "the service account %s keeps the Role %s, since Pods still use it: keep that account until the rollout has ended, and "
+                    "then run inject --live again, which withdraws its permissions",
+                    account, name);
+    }
+}
+
 void inject_grant_rights(struct inject *j, const struct inject_needs *needs)
 {
     char name[DNS_SUBDOMAIN_MAX + 1];
@@ -149,7 +181,9 @@ void inject_grant_rights(struct inject *j, const struct inject_needs *needs)
         provide_token(j, account);
 
     tree_set(own_object(j, RBAC "/v1", "Role", name), "rules", make_rules(j, needs));
-    inject_bind(own_object(j, RBAC "/v1", "RoleBinding", name), name, account);
+    json_t *binding = own_object(j, RBAC "/v1", "RoleBinding", name);
+    inject_bind(binding, name, account);
+    bind_running_pods(j, binding, name, account);
     if (inject_find_nearby(j, "ServiceAccount", name)) /* also that of an earlier pass */
         own_object(j, "v1", "ServiceAccount", name);
     inject_keep_rights(j, name, account);

@@ -18,8 +18,7 @@ static json_int_t replicas_of(const struct inject *j)
 
 void inject_keep_replicas(struct inject *j)
 {
-    bool differs = replicas_of(j) != j->request->kept_replicas;
-    if (j->request->keeps_replicas && differs && replicas_of(j) > 0)
+    if (j->request->keeps_replicas && replicas_of(j) != j->request->kept_replicas)
         tree_set(j->workload, "spec.replicas", json_integer(j->request->kept_replicas));
 }
 

@@ -1,6 +1,7 @@
 #include "inject/running.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "base/message.h"
 #include "inject/internal.h"
@@ -23,11 +24,11 @@ static bool is_live_pod(json_t *object)
     return tree_is(object, "kind", "Pod") && !running_has_ended(object);
 }
 
-bool running_is_pod_of(json_t *workload, json_t *object)
+bool running_owns(json_t *workload, json_t *object)
 {
     const char *kind = tree_text(workload, "kind"), *name = tree_text(workload, "metadata.name");
     json_t *owners = tree_get(object, "metadata.ownerReferences");
-    if (!workload || !is_live_pod(object))
+    if (!workload || !tree_is(object, "kind", "Pod"))
         return false;
     if (!tree_is(workload, "kind", "Deployment"))
         return tree_is(tree_find(owners, "kind", kind), "name", name);
@@ -35,6 +36,11 @@ bool running_is_pod_of(json_t *workload, json_t *object)
     char replica_set[MESSAGE_MAX];
     snprintf(replica_set, sizeof replica_set, "%s-%s", name, tree_text(object, "metadata.labels.pod-template-hash"));
     return tree_is(tree_find(owners, "kind", "ReplicaSet"), "name", replica_set);
+}
+
+bool running_is_pod_of(json_t *workload, json_t *object)
+{
+    return is_live_pod(object) && running_owns(workload, object);
 }
 
 /* `expression` is one of a selector's matchExpressions. */
@@ -85,6 +91,20 @@ json_t *running_arguments(json_t *object)
     return arguments;
 }
 
+const char *running_option(json_t *arguments, const char *option)
+{
+    const char *value = NULL;
+    size_t size = strlen(option);
+    TREE_EACH (word, arguments) {
+        const char *text = tree_text(word, "");
+        if (strcmp(text, option) == 0)
+            value = tree_text(json_array_get(arguments, word_at + 1), "");
+        else if (strncmp(text, option, size) == 0 && text[size] == '=')
+            value = text + size + 1;
+    }
+    return value;
+}
+
 bool running_is_wrapped(json_t *object)
 {
     return wrapped_container(object) != NULL;
@@ -99,6 +119,17 @@ bool running_has_plain_container(json_t *object, const char *name)
 bool running_has_releaser(json_t *object)
 {
     return tree_find(tree_get(inject_pods_of(object).spec, "initContainers"), "name", SIDECAR) != NULL;
+}
+
+bool running_has_mark(json_t *workload, const char *key)
+{
+    return json_object_get(tree_get(workload, "metadata.labels"), key) || tree_annotation(workload, key)[0];
+}
+
+bool running_is_of_argo(json_t *workload)
+{
+    return running_has_mark(workload, "argocd.argoproj.io/tracking-id") || running_has_mark(workload, "argocd.argoproj.io/instance") ||
+           tree_find(tree_get(workload, "metadata.managedFields"), "manager", "argocd-controller");
 }
 
 bool running_may_have_unwrapped_pods(json_t *workload, bool is_wrapped)
@@ -127,9 +158,12 @@ void inject_copy_uids(struct inject *j)
 void inject_add_cluster(struct inject *j)
 {
     json_t *others = json_array();
-    TREE_EACH (object, j->request->cluster)
+    TREE_EACH (object, j->request->cluster) {
+        if (running_has_ended(object)) /* the rules would count it as another workload */
+            continue;
         if (!inject_find_nearby(j, tree_text(object, "kind"), tree_text(object, "metadata.name")))
             json_array_append(others, object);
+    }
 
     j->inputs = json_copy(j->objects);
     json_array_extend(j->objects, others);

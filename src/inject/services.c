@@ -3,6 +3,7 @@
 
 #include "base/message.h"
 #include "inject/internal.h"
+#include "inject/running.h"
 
 #define LEADER_LABEL "leasehold.dev/leader=true"
 #define ROLLOUT_ANNOTATION "leasehold.dev/rollout"
@@ -23,6 +24,13 @@ static bool selects(json_t *service, json_t *labels, const char *key)
         has_match = true;
     }
     return has_match;
+}
+
+/* True if the Service reaches the workload's Pods only if they have the label `key`. */
+static bool needs_label(const struct inject *j, json_t *service, const char *key)
+{
+    json_t *selector = inject_is_nearby(j, service, "Service") ? tree_get(service, "spec.selector") : NULL;
+    return json_object_get(selector, key) && (json_object_size(selector) == 1 || selects(service, tree_get(j->workload, POD_LABELS), key));
 }
 
 static bool is_headless(json_t *service)
@@ -112,10 +120,8 @@ void inject_check_no_label(struct inject *j)
     snprintf(key, sizeof key, "%.*s", (int)strcspn(label, "="), label);
 
     TREE_EACH (service, j->objects) {
-        json_t *selector = inject_is_nearby(j, service, "Service") ? tree_get(service, "spec.selector") : NULL;
-        bool is_ours = selector && selects(service, tree_get(j->workload, POD_LABELS), key);
-        has_service |= is_ours;
-        if (json_object_get(selector, key) && (is_ours || json_object_size(selector) == 1))
+        has_service |= inject_is_nearby(j, service, "Service") && selects(service, tree_get(j->workload, POD_LABELS), key);
+        if (needs_label(j, service, key))
             inject_refuse(j, "with an empty --label-pod, Service %s would reach no Pod: remove %s from its selector",
                           tree_text(service, "metadata.name"), key);
     }
@@ -123,8 +129,27 @@ void inject_check_no_label(struct inject *j)
         inject_refuse(j, "a Service could still select %s: add the Services to the input, or inject the original manifest", key);
 }
 
+/* Sets --label-pod to the label of the running Pods, if a Service of the cluster may need it. Returns false if none does. */
+static bool keep_running_label(struct inject *j)
+{
+    const struct inject_running *running = &j->request->running;
+    json_t *arguments = running_arguments(running->workload);
+    const char *option = running_option(arguments, "--label-pod"), *label = option ? option : "";
+    char key[MESSAGE_MAX];
+    snprintf(key, sizeof key, "%.*s", (int)strcspn(label, "="), label);
+
+    bool is_needed = label[0] && !running->services;
+    TREE_EACH (service, running->services)
+        is_needed |= needs_label(j, service, key);
+    if (is_needed)
+        tree_set(j->options, "--label-pod", json_string(label));
+    json_decref(arguments);
+    return is_needed;
+}
+
 void inject_route_services(struct inject *j)
 {
+    bool keeps_label = !tree_get(j->options, "--label-pod") && keep_running_label(j);
     const char *label = tree_get(j->options, "--label-pod") ? tree_text(j->options, "--label-pod") : LEADER_LABEL;
     if (!label[0]) /* the empty option stays in the command, where a later pass finds it */
         return;
@@ -136,6 +161,11 @@ void inject_route_services(struct inject *j)
     else
         inject_refuse(j, "--label-pod '%s' must be one label, like role=leader", label);
     json_decref(key);
+
+    bool input_implies_label = json_array_size(j->services) > 0 && strcmp(label, LEADER_LABEL) == 0;
+    if (keeps_label && !input_implies_label)
+        inject_warn(j, "the leader keeps the label %s, since a Service of the cluster %s it: once no Service does, --label-pod= drops it",
+                    label, j->request->running.services ? "selects" : "may select");
 
     bool has_own_port = json_array_size(tree_get(j->container, "ports")) > (j->was_wrapped ? 1U : 0U);
     if (has_own_port && has_standbys(j) && !tree_get(j->options, "--label-pod"))

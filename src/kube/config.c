@@ -90,6 +90,7 @@ static int load_files(struct kube_config *c, const struct kube_files *files, con
     for (size_t i = 0; i < files->count; i++)
         sources[i] = (struct kubeconfig_source){ files->paths[i], (const char *)files->texts[i].data, files->texts[i].size };
     int error = kubeconfig_parse(files->all, sources, files->count, &choice, &k, message);
+    c->has_own_namespace = (error == 0 || error == KUBECONFIG_NAMES_NO_CLUSTER) && kube_given(k.namespace_name);
     if (error == KUBECONFIG_NAMES_NO_CLUSTER)
         c->namespace_name = k.namespace_name;
     if (error != 0)

@@ -80,6 +80,7 @@ struct kube_config {
     struct kube_exec *exec;    /* a credential plugin; only if none of the credentials above is set; NULL: none */
     char *impersonation;       /* headers for each request, such as "Impersonate-User: NAME\n"; NULL: no impersonation */
     char *namespace_name;      /* from the context or the service account, else "default"; never NULL */
+    bool has_own_namespace;    /* a kubeconfig names the namespace */
     bool ignores_application;  /* see kube_ignores_application(); `proxy` is then only for a server that cannot be reached directly */
 };
 

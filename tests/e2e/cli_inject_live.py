@@ -2,8 +2,7 @@
 import json
 
 import pytest
-import yaml
-from e2e.live_world import CLAIM, IMAGE, OPTIONS, SERVICE, WEB, WITH_CLAIM, of_kind, open_namespace, pod_of, workload
+from e2e.live_world import CLAIM, IMAGE, OPTIONS, SERVICE, WEB, WITH_CLAIM, command_of, of_kind, open_namespace, pod_of, refusal, step, without_uids, workload
 from support.namespace_server import kubeconfig_of
 from support.server import free_port
 
@@ -16,27 +15,6 @@ def here(tmp_path):
     with open_namespace(tmp_path) as namespace:
         yield namespace
         assert {request.method for request in namespace.server.requests} <= {"GET"}, "inject has written"
-
-
-def step(here, inputs, *options):
-    """Returns the printed objects, and the lines of stderr."""
-    done = here.live("inject", inputs, *options)
-    assert done.returncode == 0, done.stderr
-    return list(yaml.safe_load_all(done.stdout)), done.stderr.splitlines()
-
-
-def refusal(here, inputs, *options):
-    done = here.live("inject", inputs, *options)
-    assert (done.returncode, done.stdout) == (1, "")
-    return done.stderr
-
-
-def without_uids(objects):
-    return [{**one, "metadata": {key: value for key, value in one["metadata"].items() if key != "uid"}} for one in objects]
-
-
-def command_of(objects):
-    return of_kind("Deployment", objects)["spec"]["template"]["spec"]["containers"][0]["command"]
 
 
 # ---- the steps ----
@@ -108,10 +86,11 @@ def test_the_output_has_the_uids_but_no_namespace(here):
     assert not any("namespace" in one["metadata"] for one in output)
 
 
-def test_it_reads_only_the_workload_its_services_and_the_pods(here):
+def test_it_reads_only_what_the_step_depends_on(here):
     here.run(WEB)
     step(here, [WEB, SERVICE, CLAIM], GOAL)
-    assert [(one.resource, one.name) for one in here.server.requests] == [("deployments", "web"), ("pods", ""), ("services", "web")]
+    assert [(one.resource, one.name) for one in here.server.requests] == [
+        ("deployments", "web"), ("pods", ""), ("services", ""), ("serviceaccounts", "web-leasehold"), ("services", "web"), ("roles", "web-leasehold")]
 
 
 def test_a_busy_server_is_asked_again(here):

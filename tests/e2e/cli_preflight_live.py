@@ -1,13 +1,12 @@
 """`preflight --live` against a small server: what it writes, and what it prints. tests/interop/live.py has the real server."""
-import copy
-
 import pytest
-from e2e.live_world import CLAIM, IMAGE, LABELS, OPTIONS, SERVICE, WEB, WITH_CLAIM, of_kind, open_namespace, pod_of, thing, workload
+from e2e.live_world import CLAIM, IMAGE, LABELS, OPTIONS, SERVICE, WEB, WITH_CLAIM, check, of_kind, open_namespace, pod_of, thing, workload
 
 GOAL = "--replicas=3"
 OWN_NAME = "web-leasehold-preflight"
 FIRST, SECOND = "Next is the first step, without --replicas:", "Next is the second step, with --replicas 3:"
-APPLY = f"| kubectl {OPTIONS} apply -f -"
+TWICE = [f"{FIRST} `inject --live` holds that option back until the second step.", "This command takes both steps, so run it twice:"]
+APPLY = f"| kubectl {OPTIONS} apply --server-side=false -f - && kubectl {OPTIONS} rollout status deployment/web"
 CHART = {"labels": {"app.kubernetes.io/managed-by": "Helm"}}
 
 
@@ -15,15 +14,6 @@ CHART = {"labels": {"app.kubernetes.io/managed-by": "Helm"}}
 def here(tmp_path):
     with open_namespace(tmp_path) as namespace:
         yield namespace
-
-
-def check(here, inputs, *options, status=0):
-    """Returns stdout. No check may leave the cluster changed."""
-    before = copy.deepcopy(here.server.objects)
-    done = here.live("preflight", inputs, *options)
-    assert here.server.objects == before, "the check has changed the cluster"
-    assert done.returncode == status, done.stdout + done.stderr
-    return done.stdout
 
 
 def warnings(said):
@@ -72,15 +62,20 @@ def test_an_object_of_the_user_with_the_same_name_stays(here):
 def test_it_prints_one_command_for_both_steps(here):
     command = f"  leasehold inject --live app.yaml {IMAGE} {GOAL} {OPTIONS} {APPLY}"
     here.run(WEB)
-    assert check(here, [WEB], GOAL).splitlines()[-2:] == [FIRST, command]
+    assert check(here, [WEB], GOAL).splitlines()[-3:] == [*TWICE, command]
     here.run_converted(WEB)
     assert check(here, [WEB], GOAL).splitlines()[-2:] == [SECOND, command]
+
+
+def test_without_replicas_the_command_is_the_first_step(here):
+    here.run(WEB)
+    assert check(here, [WEB]).splitlines()[-2:] == [FIRST, f"  leasehold inject --live app.yaml {IMAGE} {OPTIONS} {APPLY}"]
 
 
 def test_a_missing_workload_is_only_a_warning_even_without_a_namespace(here):
     said = check(here, [WEB], GOAL)
     assert [line.partition(";")[0] for line in warnings(said)] == ["warn  new: namespace shop has no Deployment web, so it is checked as a new application"]
-    assert said.splitlines()[-2:] == [FIRST, f"  leasehold inject --live app.yaml {IMAGE} {GOAL} {OPTIONS} {APPLY}"]
+    assert said.splitlines()[-3:] == [*TWICE, f"  leasehold inject --live app.yaml {IMAGE} {GOAL} {OPTIONS} {APPLY}"]
 
 
 def test_without_the_list_of_pods_it_warns_and_omits_live(here):

@@ -1,5 +1,6 @@
 """What the tests of `inject --live` and `preflight --live` share: an application, and a namespace in which to run the commands."""
 import contextlib
+import copy
 import json
 import subprocess
 
@@ -44,11 +45,12 @@ class Namespace:
 
     def __init__(self, server, folder):
         self.server, self.folder = server, folder
+        self.wrapper = []  # a command that runs Leasehold
         (folder / "config").write_text(kubeconfig_of(server.port))
 
     def call(self, inputs, *words):
         (self.folder / "app.yaml").write_text("\n---\n".join(map(json.dumps, inputs)))
-        done = subprocess.run([LEASEHOLD, *words], cwd=self.folder, env=clean_environment(KUBECONFIG="config"), stdin=subprocess.DEVNULL,
+        done = subprocess.run([*self.wrapper, LEASEHOLD, *words], cwd=self.folder, env=clean_environment(KUBECONFIG="config"), stdin=subprocess.DEVNULL,
                               capture_output=True, text=True, check=False)
         print(done.stdout, done.stderr)  # for the report of a failed test
         return done
@@ -76,3 +78,33 @@ class Namespace:
 def open_namespace(folder):
     with NamespaceServer(yaml.safe_load) as server:
         yield Namespace(server, folder)
+
+
+def step(here, inputs, *options):
+    """Returns the printed objects, and the lines of stderr."""
+    done = here.live("inject", inputs, *options)
+    assert done.returncode == 0, done.stderr
+    return list(yaml.safe_load_all(done.stdout)), done.stderr.splitlines()
+
+
+def refusal(here, inputs, *options):
+    done = here.live("inject", inputs, *options)
+    assert (done.returncode, done.stdout) == (1, "")
+    return done.stderr
+
+
+def without_uids(objects):
+    return [{**one, "metadata": {key: value for key, value in one["metadata"].items() if key != "uid"}} for one in objects]
+
+
+def command_of(objects):
+    return of_kind("Deployment", objects)["spec"]["template"]["spec"]["containers"][0]["command"]
+
+
+def check(here, inputs, *options, status=0):
+    """Returns stdout. No check may leave the cluster changed."""
+    before = copy.deepcopy(here.server.objects)
+    done = here.live("preflight", inputs, *options)
+    assert here.server.objects == before, "the check has changed the cluster"
+    assert done.returncode == status, done.stdout + done.stderr
+    return done.stdout

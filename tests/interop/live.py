@@ -283,7 +283,7 @@ def test_options_and_variables_choose_the_cluster(here):
     options = f"--kubeconfig={here.kubeconfig}", "--context=elsewhere", "-n", here.name
     result = here.check([WEB], *options, KUBECONFIG=str(here.folder / "none")).expect()
     assert result.lines[0] == first
-    assert result.lines[-1].endswith(f"| kubectl --kubeconfig={here.kubeconfig} --context=elsewhere --namespace={here.name} apply -f -")
+    assert result.lines[-1].count(f" kubectl --kubeconfig={here.kubeconfig} --context=elsewhere --namespace={here.name} ") == len(["apply", "rollout status"])
 
     assert here.check([WEB], LEASEHOLD_CONTEXT="elsewhere", LEASEHOLD_NAMESPACE=here.name).expect().lines[0] == first
     assert here.check([marked(WEB, namespace=here.name)], "--context=elsewhere").expect().lines[0] == first

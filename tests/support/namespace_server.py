@@ -46,9 +46,9 @@ def failure(status: int, message: str) -> Answer:
     return status, {"apiVersion": "v1", "kind": "Status", "status": "Failure", "code": status, "message": message}
 
 
-def kubeconfig_of(port: int) -> str:
+def kubeconfig_of(port: int, namespace: str = NAMESPACE) -> str:
     return json.dumps({"clusters": [{"name": "small", "cluster": {"server": f"http://127.0.0.1:{port}"}}], "current-context": CONTEXT,
-                       "contexts": [{"name": CONTEXT, "context": {"cluster": "small", "namespace": NAMESPACE}}]})
+                       "contexts": [{"name": CONTEXT, "context": {"cluster": "small", "namespace": namespace}}]})
 
 
 class NamespaceServer(contextlib.AbstractContextManager["NamespaceServer"]):
@@ -57,7 +57,9 @@ class NamespaceServer(contextlib.AbstractContextManager["NamespaceServer"]):
     def __init__(self, parse: Callable[[bytes], Any]) -> None:
         self.objects: dict[tuple[str, str], Object] = {}  # by resource and name
         self.requests: list[Request] = []
+        self.namespace = NAMESPACE
         self.version = "v1.34.3"
+        self.review_allows = True  # the answer to each SelfSubjectAccessReview
         self._parse = parse
         self._rejections: list[Rejection] = []
         self._uids = itertools.count(1)
@@ -80,7 +82,7 @@ class NamespaceServer(contextlib.AbstractContextManager["NamespaceServer"]):
 
     def answer(self, method: str, target: str, body: bytes) -> Answer:
         url = urllib.parse.urlsplit(target)
-        resource, name, part, *_ = (*url.path.partition(f"/namespaces/{NAMESPACE}/")[2].split("/"), "", "")
+        resource, name, part, *_ = (*url.path.partition(f"/namespaces/{self.namespace}/")[2].split("/"), "", "")
         request = Request(method, resource, name, "dryRun=All" in url.query, self._parse(body) if body else None)
         self.requests.append(request)
 
@@ -90,6 +92,8 @@ class NamespaceServer(contextlib.AbstractContextManager["NamespaceServer"]):
                 return failure(rejection.status, "rejected by the test")
         if url.path == "/version":
             return 200, {"gitVersion": self.version}
+        if url.path.endswith("/selfsubjectaccessreviews"):
+            return 201, {"status": {"allowed": self.review_allows}}
         if not resource or (name and (resource, name) not in self.objects):
             return failure(404, "not found")
         if part == "log":

@@ -7,12 +7,18 @@
 
 #include "inject/stream.h"
 #include "inject/tree.h"
+#include "io/now.h"
 #include "wire/request.h"
 
 #define OBJECTS_A_PAGE "250"
 #define LOG_BYTES_MAX "1000000"
 enum { PAGES_MAX = 400, RESOURCE_MAX = 80 };
 enum { BUSY_TRIES_MAX = 4, BUSY_PAUSE_MS = 1000 }; /* a busy server usually asks for this pause */
+
+int64_t cluster_now_us(const struct cluster_answer *answer)
+{
+    return answer->date_us ? answer->date_us : now_wall_us();
+}
 
 struct cluster_target cluster_target_of(json_t *object)
 {
@@ -165,4 +171,11 @@ json_t *cluster_list(const struct cluster_client *c, struct cluster_target targe
         snprintf(ret->message, sizeof ret->message, "the list has more than %d pages", PAGES_MAX);
     json_decref(objects);
     return NULL;
+}
+
+json_t *cluster_read_account(const struct cluster_client *c, const char *name)
+{
+    struct cluster_answer answer;
+    struct cluster_target target = { .version = "v1", .kind = "ServiceAccount", .name = name };
+    return name[0] ? cluster_request(c, "GET", target, NULL, &answer) : NULL;
 }

@@ -9,6 +9,8 @@
 #include "cli/client/api.h"
 #include "wire/status.h"
 
+#define CLUSTER_RBAC "rbac.authorization.k8s.io/v1"
+
 struct cluster_client {
     struct api *api;
     const char *namespace_;
@@ -36,6 +38,9 @@ struct cluster_answer {
     char message[STATUS_MESSAGE_MAX + 1]; /* why the request has failed; "": it has succeeded */
 };
 
+/* Returns the time of the answer by the server's clock, or else ours. */
+int64_t cluster_now_us(const struct cluster_answer *answer);
+
 /* Returns the target that names this object. It points into `object`. */
 struct cluster_target cluster_target_of(json_t *object);
 
@@ -49,5 +54,8 @@ json_t *cluster_request(const struct cluster_client *c, const char *method, stru
 
 /* Reads a collection page by page. Returns an array of its objects, each with apiVersion and kind, or NULL after a failure. */
 json_t *cluster_list(const struct cluster_client *c, struct cluster_target target, struct cluster_answer *ret);
+
+/* Returns the service account, which the caller frees. Returns NULL if `name` is "", or if the account cannot be read. */
+json_t *cluster_read_account(const struct cluster_client *c, const char *name);
 
 #endif

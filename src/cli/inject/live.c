@@ -3,6 +3,7 @@
 #include "base/bug.h"
 #include "cli/inject/messages.h"
 #include "cli/output/log.h"
+#include "inject/running.h"
 #include "inject/tree.h"
 
 /* ---- reading: each function returns false after printing an error ---- */
@@ -25,11 +26,23 @@ static bool read_object(const struct cluster_client *c, json_t *manifest, json_t
     return *ret || answer.status == CLUSTER_NOT_FOUND || fail(c, tree_text(manifest, "kind"), &answer);
 }
 
-static bool read_pods(const struct cluster_client *c, json_t **ret)
+static bool read_running(const struct cluster_client *c, struct step_facts *f)
 {
     struct cluster_answer answer;
-    *ret = cluster_list(c, (struct cluster_target){ .version = "v1", .kind = "Pod" }, &answer);
-    return *ret || answer.status == CLUSTER_FORBIDDEN || fail(c, "Pods", &answer);
+    if (!read_object(c, f->input->workload, &f->running.workload))
+        return false;
+
+    f->running.pods = cluster_list(c, (struct cluster_target){ .version = "v1", .kind = "Pod" }, &answer);
+    if (!f->running.pods && answer.status != CLUSTER_FORBIDDEN)
+        return fail(c, "Pods", &answer);
+    f->now_us = cluster_now_us(&answer);
+
+    f->running.services = cluster_list(c, (struct cluster_target){ .version = "v1", .kind = "Service" }, &answer);
+    if (!f->running.services && answer.status != CLUSTER_FORBIDDEN)
+        return fail(c, "Services", &answer);
+
+    f->running.account = cluster_read_account(c, inject_account_of(f->input));
+    return true;
 }
 
 /* Appends the cluster's copies of the input's Services to `objects`. */
@@ -42,6 +55,48 @@ static bool read_services(const struct cluster_client *c, const struct inject *i
         json_array_append_new(objects, running);
     }
     return true;
+}
+
+/* ---- permissions ---- */
+
+static bool may_patch(const struct cluster_client *c, const struct inject *input)
+{
+    struct cluster_answer answer;
+    const char *resource = tree_is(input->workload, "kind", "Deployment") ? "deployments" : "statefulsets";
+    json_t *question = json_pack("{ss ss s{s{ss ss ss ss ss}}}", "apiVersion", "authorization.k8s.io/v1", "kind", "SelfSubjectAccessReview",
+                                 "spec", "resourceAttributes", "verb", "patch", "group", "apps", "resource", resource, "namespace",
+                                 c->namespace_, "name", input->name);
+    struct cluster_target target = cluster_target_of(question);
+    target.name = NULL;
+    target.is_global = true;
+
+    json_t *review = cluster_request(c, "POST", target, question, &answer);
+    bool is_allowed = tree_is_true(review, "status.allowed");
+    json_decref(review);
+    json_decref(question);
+    return is_allowed;
+}
+
+/* kubectl goes on after it was denied the Role, and replaces the worker's Pod by one that can never lead. Returns false after printing an
+ * error. */
+static bool check_role(const struct cluster_client *c, const struct step_facts *f)
+{
+    char name[MESSAGE_MAX];
+    struct cluster_answer answer;
+    if (!f->running.workload || running_is_wrapped(f->running.workload))
+        return true;
+
+    snprintf(name, sizeof name, "%s" INJECT_RIGHTS_SUFFIX, f->input->name);
+    json_decref(cluster_request(c, "GET", (struct cluster_target){ .version = CLUSTER_RBAC, .kind = "Role", .name = name }, NULL, &answer));
+    if (answer.status != CLUSTER_FORBIDDEN)
+        return !answer.message[0] || answer.status == CLUSTER_NOT_FOUND || fail(c, "Role", &answer);
+
+    bool would_apply = may_patch(c, f->input);
+    cli_log("inject",
+            "%syou may not read the Role %s, and without it no new Pod can lead: %s an account that may write Roles and RoleBindings "
+            "(docs/inject.md#in-a-pipeline)",
+            would_apply ? "" : "warning: ", name, would_apply ? "take this step with" : "apply the output with");
+    return !would_apply;
 }
 
 /* ---- the output ---- */
@@ -61,8 +116,19 @@ static void announce(const struct cluster_client *c, const struct step_facts *f,
             tree_text(f->input->workload, "kind"), f->input->name, advice);
 }
 
-/* `running` has the objects of the cluster that the step updates. */
-static int print_step(const struct call *call, const struct cluster_client *c, const struct step_facts *f, json_t *running)
+static void warn(const struct step_facts *f, const struct step *s)
+{
+    char sentence[MESSAGE_MAX];
+    if (s->is_in_rollout)
+        cli_log("inject", "warning: %s keeps its %d replicas, since a lower number would freeze the rollout that is under way",
+                f->input->name, s->kept_replicas);
+    TREE_EACH (object, f->input->inputs)
+        if (step_undoes(f, object, sentence)) /* no refusal, since the next command of a pipe may convert it */
+            cli_log("inject", "warning: %s", sentence);
+}
+
+/* `updated` has the objects of the cluster that the step updates. */
+static int print_step(const struct call *call, const struct cluster_client *c, const struct step_facts *f, json_t *updated)
 {
     struct step step;
     step_decide(f, &step);
@@ -70,6 +136,8 @@ static int print_step(const struct call *call, const struct cluster_client *c, c
         cli_log("inject", "%s: %s", step.cause, step.remedy);
         return EXIT_FAILED;
     }
+    if (!check_role(c, f))
+        return EXIT_FAILED;
 
     /* If the input forbids the standbys, the user must learn that before the first step restarts the worker. So repeat
      * the conversion that has failed, whose remedies can now name the cluster. */
@@ -78,11 +146,13 @@ static int print_step(const struct call *call, const struct cluster_client *c, c
 
     struct conversion made;
     struct inject_request request = step_request(f, &step, call->request);
-    request.updated = running;
+    request.updated = updated;
     conversion_make(call, &request, &made);
     BUG_UNLESS(made.code != EXIT_OK || !step.replicas || step.has_proof);
-    if (made.code == EXIT_OK)
+    if (made.code == EXIT_OK) {
         announce(c, f, &step);
+        warn(f, &step);
+    }
     messages_print_result(call->arguments, &made);
 
     if (made.code != EXIT_OK && json_array_size(f->input->refusals) == 0)
@@ -103,13 +173,17 @@ int live_print_step(const struct call *call, const struct scope *scope)
         return EXIT_FAILED;
     }
 
-    json_t *running = json_array();
-    bool is_read = read_object(c, f.input->workload, &f.workload) && read_pods(c, &f.pods) && read_services(c, f.input, running);
-    json_array_append(running, f.workload);
+    json_t *updated = json_array();
+    bool is_read = read_running(c, &f) && read_services(c, f.input, updated);
+    json_array_append(updated, f.running.workload);
+    if (!is_read && step_misses_namespace(&f))
+        cli_log("inject", STEP_NAMESPACE_ADVICE, f.kubectl_namespace);
 
-    int code = is_read ? print_step(call, c, &f, running) : EXIT_FAILED;
-    json_decref(running);
-    json_decref(f.workload);
-    json_decref(f.pods);
+    int code = is_read ? print_step(call, c, &f, updated) : EXIT_FAILED;
+    json_decref(updated);
+    json_decref(f.running.workload);
+    json_decref(f.running.account);
+    json_decref(f.running.pods);
+    json_decref(f.running.services);
     return code;
 }

@@ -7,28 +7,13 @@
 #include "inject/tree.h"
 #include "settings/locks.h"
 
-/* Returns the last value of the option, or NULL. */
-static const char *value_of(json_t *words, const char *option)
-{
-    const char *value = NULL;
-    size_t size = strlen(option);
-    TREE_EACH (word, words) {
-        const char *text = tree_text(word, "");
-        if (strcmp(text, option) == 0)
-            value = tree_text(json_array_get(words, word_at + 1), "");
-        else if (strncmp(text, option, size) == 0 && text[size] == '=')
-            value = text + size + 1;
-    }
-    return value;
-}
-
 /* Returns NULL if `run` would reject the words. */
 static leasehold_options *read_settings(json_t *words)
 {
     static const char *const options[] = { "--lock", "--lock-name" };
     leasehold_options *o = leasehold_options_new();
     for (size_t i = 0; o && i < sizeof options / sizeof *options; i++) {
-        const char *value = value_of(words, options[i]);
+        const char *value = running_option(words, options[i]);
         if (value && leasehold_options_set(o, options[i] + strlen("--"), value) < 0)
             o = leasehold_options_unref(o);
     }
@@ -52,7 +37,7 @@ static json_t *locks_of(json_t *object)
 {
     json_t *locks = json_object(), *words = running_arguments(object);
     leasehold_options *o = read_settings(words);
-    const char *list = value_of(words, "--one-of"), *groups = list ? list : tree_text(json_array_get(words, 0), "");
+    const char *list = running_option(words, "--one-of"), *groups = list ? list : tree_text(json_array_get(words, 0), "");
 
     while (o && groups[0]) {
         char group[SETTING_NAME_MAX + 1];

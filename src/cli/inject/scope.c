@@ -1,6 +1,8 @@
 #include "cli/inject/scope.h"
 
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/command_text.h"
 #include "base/time.h"
@@ -31,6 +33,22 @@ static bool read_settings(const struct arguments *a, struct arguments *ret)
     return true;
 }
 
+/* Writes the namespace that kubectl and Helm use if nothing names one. Outside a Pod, it leaves `ret` as it is. */
+static void read_pod_namespace(char ret[DNS_LABEL_MAX + 1])
+{
+    const char *variable = getenv("POD_NAMESPACE");
+    if (!getenv("KUBERNETES_SERVICE_HOST") || access(KUBE_SERVICE_ACCOUNT_FOLDER "/token", F_OK) != 0)
+        return;
+
+    FILE *file = fopen(KUBE_SERVICE_ACCOUNT_FOLDER "/namespace", "re");
+    if (variable && variable[0])
+        snprintf(ret, DNS_LABEL_MAX + 1, "%s", variable);
+    else if (file && fgets(ret, DNS_LABEL_MAX + 1, file))
+        ret[strcspn(ret, " \t\r\n")] = '\0';
+    if (file)
+        fclose(file);
+}
+
 bool scope_open(const struct call *call, const struct inject *input, struct scope *ret)
 {
     const struct arguments *a = call->arguments;
@@ -56,6 +74,12 @@ bool scope_open(const struct call *call, const struct inject *input, struct scop
     command_text_add(c->options, " --kubeconfig=", ret->settings.options->values[SETTING_KUBECONFIG].text);
     command_text_add(c->options, " --context=", api_config(c->api)->context);
     command_text_add(c->options, " --namespace=", c->namespace_);
+
+    bool is_chosen = own[0] || options_value(ret->settings.options, SETTING_NAMESPACE)[0] || api_config(c->api)->has_own_namespace;
+    if (!is_chosen)
+        read_pod_namespace(ret->pod_namespace);
+    if (ret->pod_namespace[0] && strcmp(ret->pod_namespace, c->namespace_) != 0)
+        ret->known.kubectl_namespace = ret->pod_namespace;
     return true;
 }
 

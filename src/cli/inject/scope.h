@@ -2,15 +2,19 @@
 #ifndef LEASEHOLD_CLI_INJECT_SCOPE_H
 #define LEASEHOLD_CLI_INJECT_SCOPE_H
 
+#include "base/dns.h"
 #include "cli/inject/call.h"
 #include "cli/inject/cluster.h"
 #include "cli/inject/step.h"
 
 struct scope {
     struct cluster_client client;
-    char error[MESSAGE_MAX];   /* why the client's `api` is NULL */
-    struct step_facts known;   /* before any request, so without workload and Pods */
-    struct arguments settings; /* private */
+    char error[MESSAGE_MAX]; /* why the client's `api` is NULL */
+    struct step_facts known; /* before any request, so without workload and Pods */
+
+    /* The rest is private. */
+    struct arguments settings;
+    char pod_namespace[DNS_LABEL_MAX + 1];
 };
 
 /* Sends no request yet. Returns false after printing an error of usage. If the client cannot be opened, it returns true and sets

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "base/command_text.h"
+#include "base/time_text.h"
 #include "cli/inject/lock.h"
 #include "inject/running.h"
 #include "inject/tree.h"
@@ -51,8 +52,8 @@ static bool belongs_to_other_workload(const struct step_facts *f, json_t *pod)
 /* Pods outlast their workload after --cascade=orphan and during their grace period. A renamed workload still runs under its old name. */
 static bool may_do_same_work(const struct step_facts *f, json_t *pod)
 {
-    if (f->workload)
-        return running_is_pod_of(f->workload, pod);
+    if (f->running.workload)
+        return running_is_pod_of(f->running.workload, pod);
     return running_selects(f->input->workload, pod) && !belongs_to_other_workload(f, pod);
 }
 
@@ -65,10 +66,45 @@ static bool has_lock(const struct step_facts *f, json_t *object)
 /* Returns the name of such a Pod, or NULL. */
 static const char *find_pod_without_lock(const struct step_facts *f)
 {
-    TREE_EACH (pod, f->pods)
+    TREE_EACH (pod, f->running.pods)
         if (may_do_same_work(f, pod) && !has_lock(f, pod))
             return tree_text(pod, "metadata.name");
     return NULL;
+}
+
+static bool is_in_rollout(json_t *deployment)
+{
+    json_t *status = tree_get(deployment, "status");
+    bool is_observed = tree_number(status, "observedGeneration", 0) >= tree_number(deployment, "metadata.generation", 0);
+    return !is_observed || tree_number(status, "updatedReplicas", 0) < tree_number(status, "replicas", 0);
+}
+
+static bool is_unconverted_deployment(json_t *workload)
+{
+    return tree_is(workload, "kind", "Deployment") && !running_is_wrapped(workload);
+}
+
+bool step_misses_namespace(const struct step_facts *f)
+{
+    return !f->running.workload && f->kubectl_namespace;
+}
+
+bool step_undoes(const struct step_facts *f, json_t *object, char ret[MESSAGE_MAX])
+{
+    const char *kind = tree_text(object, "kind"), *name = tree_text(object, "metadata.name");
+    bool is_here = tree_is(object, "metadata.namespace", "") || tree_is(object, "metadata.namespace", f->namespace_);
+    bool is_workload = tree_is(object, "kind", "Deployment") || tree_is(object, "kind", "StatefulSet");
+    if (!is_here || !is_workload || object == f->input->workload || running_is_wrapped(object))
+        return false;
+
+    bool is_converted = false;
+    TREE_EACH (pod, f->running.pods)
+        is_converted |= running_is_pod_of(object, pod) && running_is_wrapped(pod);
+    snprintf(ret, MESSAGE_MAX,
+             "%s %s is converted in the cluster, but not in this output, which can start a second worker: convert both workloads in one "
+             "pipe, with an `inject --live --workload NAME` for each (docs/inject.md#several-files-or-workloads)",
+             kind, name);
+    return is_converted;
 }
 
 const char *step_kubectl(const struct step_facts *f, const char *verb, char ret[MESSAGE_MAX])
@@ -83,28 +119,44 @@ const char *step_kubectl(const struct step_facts *f, const char *verb, char ret[
 /* The workload keeps its strategy and its number of Pods. At 0, an input that names a number decides. */
 static void keep_step(const struct step_facts *f, struct step *s)
 {
-    s->kept_replicas = replicas_of(f->workload);
-    s->keeps_replicas = s->kept_replicas > 0 || !tree_get(f->input->original, "spec.replicas");
+    int running = replicas_of(f->running.workload), wanted = replicas_of(f->input->original);
+    int number = running > 0 || !tree_get(f->input->original, "spec.replicas") ? running : wanted;
+    s->keeps_replicas = wanted > 0;
+    s->kept_replicas = number;
 
-    int number = s->keeps_replicas ? s->kept_replicas : replicas_of(f->input->original);
-    bool is_second = is_stateful_set(f) ? number > 1 : rolls(f->workload);
+    bool is_second = is_stateful_set(f) ? number > 1 : rolls(f->running.workload);
     if (is_second && s->has_proof)
         s->replicas = at_least_one(number);
 }
 
+/* Under Recreate, Kubernetes cannot scale two ReplicaSets, and then stops the rollout for good. */
+static bool would_freeze_rollout(const struct step_facts *f)
+{
+    json_t *workload = f->running.workload;
+    return is_unconverted_deployment(workload) && is_in_rollout(workload) && replicas_of(f->input->original) < replicas_of(workload);
+}
+
 static void choose(const struct step_facts *f, struct step *s)
 {
-    bool has_standbys = s->has_proof && rolls(f->workload);
+    bool has_standbys = s->has_proof && rolls(f->running.workload);
     if (f->replicas && (s->has_proof || input_is_second_step(f))) {
         s->replicas = f->replicas;
     } else if (input_is_second_step(f) && !has_standbys) {
         s->replicas = at_least_one(replicas_of(f->input->original));
-    } else if (running_is_wrapped(f->workload)) {
+    } else if (running_is_wrapped(f->running.workload)) {
         keep_step(f, s);
+    } else if (would_freeze_rollout(f)) {
+        s->keeps_replicas = s->is_in_rollout = true;
+        s->kept_replicas = replicas_of(f->running.workload);
     } else if (s->is_idle && f->replicas && is_stateful_set(f)) { /* whose first step must have one Pod */
-        s->keeps_replicas = true;
+        s->keeps_replicas = replicas_of(f->input->original) > 0;
         s->kept_replicas = 1;
     }
+}
+
+static int replicas_of_first_step(const struct step_facts *f, const struct step *s)
+{
+    return s->keeps_replicas ? s->kept_replicas : replicas_of(f->input->original);
 }
 
 /* ---- obstacles: each function returns true after setting the cause and the remedy ---- */
@@ -112,14 +164,14 @@ static void choose(const struct step_facts *f, struct step *s)
 static bool changes_lock(const struct step_facts *f, struct step *s)
 {
     char old[MESSAGE_MAX], new[MESSAGE_MAX], command[MESSAGE_MAX];
-    if (!running_is_wrapped(f->workload) || has_lock(f, f->workload))
+    if (!running_is_wrapped(f->running.workload) || has_lock(f, f->running.workload))
         return false;
 
-    if (lock_is_same(f->workload, f->input->workload))
+    if (lock_is_same(f->running.workload, f->input->workload))
         set_cause(s, "%s is converted, but its container %s runs without the lock", f->input->name, tree_text(f->input->container, "name"));
     else
-        set_cause(s, "the lock of %s would change from %s to %s, so two workers could run", f->input->name, lock_describe(f->workload, old),
-                  lock_describe(f->input->workload, new));
+        set_cause(s, "the lock of %s would change from %s to %s, so two workers could run", f->input->name,
+                  lock_describe(f->running.workload, old), lock_describe(f->input->workload, new));
     set_remedy(
         s,
         "repeat the --lock, --lock-name, --one-of or --container of the last update; to change them, first run `%s --cascade=foreground`",
@@ -131,7 +183,7 @@ static bool changes_lock(const struct step_facts *f, struct step *s)
 static bool cannot_replace_pod(const struct step_facts *f, const char *pod, struct step *s)
 {
     char command[MESSAGE_MAX], status[MESSAGE_MAX];
-    if (!f->workload) {
+    if (!f->running.workload) {
         set_cause(s, "namespace %s has no %s %s, but Pod %s matches its selector and would work beside it without the lock", f->namespace_,
                   tree_text(f->input->workload, "kind"), f->input->name, pod);
         set_remedy(s,
@@ -140,7 +192,7 @@ static bool cannot_replace_pod(const struct step_facts *f, const char *pod, stru
                    f->cluster_options);
         return true;
     }
-    if (!running_is_wrapped(f->workload) || !rolls(f->workload))
+    if (!running_is_wrapped(f->running.workload) || !rolls(f->running.workload))
         return false;
 
     set_cause(s, "%s has rolling updates, but its Pod %s lacks the lock and may work beside the leader", f->input->name, pod);
@@ -165,7 +217,7 @@ static json_t *field_after_step(const struct step_facts *f, const char *path)
 {
     json_t *own = tree_get(f->input->original, path);
     if (!own)
-        return tree_get(f->workload, path);
+        return tree_get(f->running.workload, path);
     return running_is_wrapped(f->input->original) ? own : NULL;
 }
 
@@ -184,7 +236,7 @@ static bool replaces_no_pod(const struct step_facts *f, struct step *s)
         set_remedy(s,
                    "first run `%s -p '{\"spec\":{\"updateStrategy\":{\"type\":\"RollingUpdate\",\"rollingUpdate\":{\"partition\":0}}}}'`",
                    step_kubectl(f, "patch", command));
-    } else if (json_array_size(tree_get(f->workload, "spec.volumeClaimTemplates")) > 0) {
+    } else if (json_array_size(tree_get(f->running.workload, "spec.volumeClaimTemplates")) > 0) {
         set_cause(s, "%s has volumeClaimTemplates in the cluster, which no update can remove", name);
         set_remedy(s, "first run `%s --cascade=orphan`, which keeps the claims, and then delete its Pods",
                    step_kubectl(f, "delete", command));
@@ -192,11 +244,51 @@ static bool replaces_no_pod(const struct step_facts *f, struct step *s)
     return s->cause[0] != '\0';
 }
 
+static bool is_leftover(const struct step_facts *f, json_t *pod)
+{
+    int64_t end_of_grace_us;
+    if (time_text_parse(tree_text(pod, "metadata.deletionTimestamp"), &end_of_grace_us) == 0)
+        return f->now_us > end_of_grace_us;
+    return running_has_ended(pod);
+}
+
+/* Recreate ends the worker. Then it waits for a Pod on a lost node without end, and beside a Pod that has ended for up to 10 minutes. */
+static bool waits_for_leftover(const struct step_facts *f, struct step *s)
+{
+    char command[MESSAGE_MAX];
+    bool replaces_worker = replicas_of(f->running.workload) > 0 && replicas_of_first_step(f, s) > 0;
+    if (!is_unconverted_deployment(f->running.workload) || !replaces_worker)
+        return false;
+
+    TREE_EACH (pod, f->running.pods) {
+        const char *name = tree_text(pod, "metadata.name");
+        if (!running_owns(f->running.workload, pod) || !is_leftover(f, pod))
+            continue;
+
+        snprintf(command, sizeof command, "kubectl%s delete", f->cluster_options);
+        command_text_add(command, " pod ", name);
+        if (running_has_ended(pod)) {
+            set_cause(s, "Pod %s has ended, and beside it the first step would leave %s without a worker for minutes", name,
+                      f->input->name);
+            set_remedy(s, "first run `%.900s`, and delete the other Pods of the Deployment that have ended", command);
+        } else {
+            set_cause(s, "Pod %s has outlasted its grace period, and the first step would wait for it without a worker", name);
+            set_remedy(
+                s,
+                "wait until it is gone; if its node is lost, the Pod may still work without a lock, so switch that node off, and only "
+                "then run `%.800s --force`",
+                command);
+        }
+        return true;
+    }
+    return false;
+}
+
 static bool runs_more_unconverted_pods(const struct step_facts *f, struct step *s)
 {
     char command[MESSAGE_MAX];
-    int running = replicas_of(f->workload), most = at_least_one(running);
-    int wanted = s->keeps_replicas ? s->kept_replicas : replicas_of(f->input->original);
+    int running = replicas_of(f->running.workload), most = at_least_one(running);
+    int wanted = replicas_of_first_step(f, s);
 
     if (is_stateful_set(f) && running > 1) {
         set_cause(s, "StatefulSet %s has %d replicas in the cluster, so unconverted Pods would work beside the leader", f->input->name,
@@ -209,13 +301,23 @@ static bool runs_more_unconverted_pods(const struct step_facts *f, struct step *
     return s->cause[0] != '\0';
 }
 
+static bool reads_other_namespace(const struct step_facts *f, struct step *s)
+{
+    if (!step_misses_namespace(f))
+        return false;
+
+    set_cause(s, "namespace %s has no %s %s", f->namespace_, tree_text(f->input->workload, "kind"), f->input->name);
+    set_remedy(s, STEP_NAMESPACE_ADVICE, f->kubectl_namespace);
+    return true;
+}
+
 static bool lacks_knowledge(const struct step_facts *f, struct step *s)
 {
-    if (!f->workload && !f->names_namespace) {
+    if (!f->running.workload && !f->names_namespace) {
         set_cause(s, "namespace %s has no %s %s", f->namespace_, tree_text(f->input->workload, "kind"), f->input->name);
         set_remedy(s, "give the application's -n and --context to both inject and kubectl or Helm; if it is new here, these are%s",
                    f->cluster_options);
-    } else if (!f->pods) {
+    } else if (!f->running.pods) {
         set_cause(s, "you may not list the Pods of namespace %s, so the safe step is not known", f->namespace_);
         set_remedy(s, "ask for that permission, or " CHOOSE_YOURSELF);
     }
@@ -227,13 +329,15 @@ static bool lacks_knowledge(const struct step_facts *f, struct step *s)
 /* `pod` is a Pod without the lock, or NULL. */
 static enum step_safety judge(const struct step_facts *f, const char *pod, bool may_have_such_pod, struct step *s)
 {
-    bool must_convert = f->workload && (pod || !running_is_wrapped(f->workload));
+    bool must_convert = f->running.workload && (pod || !running_is_wrapped(f->running.workload));
 
+    if (reads_other_namespace(f, s))
+        return STEP_UNPROVEN;
     if (changes_lock(f, s) || (pod && cannot_replace_pod(f, pod, s)))
         return STEP_UNSAFE;
     if (may_have_such_pod && (skips_first_step(f, s) || runs_more_unconverted_pods(f, s)))
         return STEP_UNSAFE;
-    if (must_convert && replaces_no_pod(f, s))
+    if (must_convert && (replaces_no_pod(f, s) || waits_for_leftover(f, s)))
         return STEP_UNSAFE;
     if (lacks_knowledge(f, s) || (!s->has_proof && skips_first_step(f, s)))
         return STEP_UNPROVEN;
@@ -242,9 +346,9 @@ static enum step_safety judge(const struct step_facts *f, const char *pod, bool 
 
 void step_decide(const struct step_facts *f, struct step *ret)
 {
-    bool is_converted = running_is_wrapped(f->workload);
+    bool is_converted = running_is_wrapped(f->running.workload);
     const char *pod = find_pod_without_lock(f);
-    bool may_have_such_pod = pod || running_may_have_unwrapped_pods(f->workload, is_converted);
+    bool may_have_such_pod = pod || running_may_have_unwrapped_pods(f->running.workload, is_converted);
 
     *ret = (struct step){ .has_proof = is_converted && !may_have_such_pod, .is_idle = !is_converted && !may_have_such_pod };
     choose(f, ret);
@@ -253,13 +357,14 @@ void step_decide(const struct step_facts *f, struct step *ret)
 
 struct inject_request step_request(const struct step_facts *f, const struct step *s, struct inject_request request)
 {
-    bool is_applied_by_server = tree_find(tree_get(f->workload, "metadata.managedFields"), "operation", "Apply");
+    bool is_applied_by_server = tree_find(tree_get(f->running.workload, "metadata.managedFields"), "operation", "Apply");
     bool precedes_second_step = f->replicas && !s->replicas;
 
     request.is_preflight = false;
     request.is_live = true;
-    request.cluster_options = f->cluster_options;
-    request.needs_no_patch = !is_applied_by_server || running_is_wrapped(f->workload);
+    request.running = f->running;
+    request.cluster_options = step_misses_namespace(f) ? NULL : f->cluster_options;
+    request.needs_no_patch = !is_applied_by_server || running_is_wrapped(f->running.workload);
     request.assumes_replicas = request.replicas == 0;
     request.defers_outlive = precedes_second_step;
     request.ignores_autoscalers = precedes_second_step && s->is_idle; /* they can add only converted Pods */

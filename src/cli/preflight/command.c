@@ -120,7 +120,6 @@ static void check_steps(struct check *c)
     convert(c, &step, &next);
 
     c->verdict.step = step;
-    c->verdict.replicas = c->step_facts.replicas;
     c->verdict.lacks_cluster_bindings = c->facts.lacks_cluster_bindings && !step.has_proof;
     if (json_array_size(next.result.commands) > 0) /* the step needs objects that the user creates first */
         c->verdict.page = "docs/outlive.md";
@@ -147,6 +146,12 @@ static bool is_file(const char *path)
     return path && strcmp(path, "-") != 0 && strncmp(path, "/dev/", 5) != 0 && strncmp(path, "/proc/", 6) != 0;
 }
 
+/* Returns NULL if the user may not list that kind. */
+static json_t *objects_with(const struct check *c, const char *kind)
+{
+    return tree_find(c->facts.unchecked, "", kind) ? NULL : c->facts.objects;
+}
+
 static void check_cluster(struct check *c)
 {
     const struct inject *j = c->input;
@@ -162,9 +167,15 @@ static void check_cluster(struct check *c)
         if (!c->verdict.page && !is_file(c->call->arguments->operands[0]))
             c->verdict.page = "docs/inject.md";
         c->step_facts.names_namespace = true; /* the printed command does */
-        c->step_facts.workload = c->facts.workload;
-        c->step_facts.pods = tree_find(c->facts.unchecked, "", "Pod") ? NULL : c->facts.objects;
+        c->step_facts.now_us = c->facts.now_us;
+        c->step_facts.running = (struct inject_running){ .workload = c->facts.workload,
+                                                         .account = cluster_read_account(c->client, inject_account_of(j)),
+                                                         .pods = objects_with(c, "Pod"),
+                                                         .services = objects_with(c, "Service") };
         check_steps(c);
+        json_decref(c->step_facts.running.account);
+    } else if (!c->facts.workload && c->step_facts.kubectl_namespace) {
+        doctor_find(c->report, DOCTOR_WARN, "server", STEP_NAMESPACE_ADVICE, c->step_facts.kubectl_namespace);
     }
     gather_free(&c->facts);
 }
@@ -172,7 +183,7 @@ static void check_cluster(struct check *c)
 int preflight_check(const struct call *call, const struct scope *scope)
 {
     struct check c = { .call = call, .input = scope->known.input, .client = &scope->client, .step_facts = scope->known };
-    c.verdict = (struct verdict){ .name = c.input->name, .cluster_options = scope->client.options };
+    c.verdict = (struct verdict){ .facts = &c.step_facts };
     c.report = call_allocate(sizeof *c.report);
     c.report->count = 0;
     if (c.client->api)

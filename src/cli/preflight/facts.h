@@ -4,9 +4,11 @@
 
 #include <jansson.h>
 #include <stdbool.h>
+#include <stdint.h>
 
 struct facts {
     const char *namespace_;
+    int64_t now_us;              /* by the server's clock */
     json_t *version;             /* the answer to /version; NULL: the user may not read it */
     json_t *workload;            /* NULL: it is new */
     json_t *objects;             /* of the namespace, for the rules of `inject` */

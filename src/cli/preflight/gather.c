@@ -1,9 +1,6 @@
 #include "cli/preflight/gather.h"
 
-#include "inject/running.h"
 #include "inject/tree.h"
-
-#define RBAC_VERSION "rbac.authorization.k8s.io/v1"
 
 static const struct kind {
     const char *version, *name;
@@ -24,8 +21,8 @@ static const struct kind {
     { "keda.sh/v1alpha1", "ScaledObject", CUSTOM },
     { "autoscaling.k8s.io/v1", "VerticalPodAutoscaler", CUSTOM },
     { "v1", "ServiceAccount", OF_ACCOUNTS },
-    { RBAC_VERSION, "RoleBinding", OF_ACCOUNTS },
-    { RBAC_VERSION, "ClusterRoleBinding", OF_ALL_ACCOUNTS },
+    { CLUSTER_RBAC, "RoleBinding", OF_ACCOUNTS },
+    { CLUSTER_RBAC, "ClusterRoleBinding", OF_ALL_ACCOUNTS },
 };
 
 static bool fail(const struct cluster_client *c, struct doctor_report *report, const char *subject, const struct cluster_answer *answer)
@@ -58,10 +55,7 @@ static bool gather_kind(const struct cluster_client *c, const struct kind *k, st
     json_t *list = cluster_list(c, target, &answer);
     TREE_EACH (object, list) {
         json_object_del(tree_get(object, "metadata"), "managedFields"); /* about half of its size */
-
-        /* The rules for workloads would count a Pod that has ended as another workload. */
-        if (!running_has_ended(object))
-            json_array_append(k->sort >= OF_ACCOUNTS ? f->accounts : f->objects, object);
+        json_array_append(k->sort >= OF_ACCOUNTS ? f->accounts : f->objects, object);
     }
     json_decref(list);
 
@@ -82,6 +76,7 @@ bool gather_facts(const struct cluster_client *c, json_t *workload, bool reads_a
     ret->workload = cluster_request(c, "GET", cluster_target_of(workload), NULL, &answer);
     if (!ret->workload && answer.status != CLUSTER_NOT_FOUND)
         return fail(c, report, tree_text(workload, "kind"), &answer);
+    ret->now_us = cluster_now_us(&answer);
 
     ret->version = cluster_request(c, "GET", (struct cluster_target){ .path = "/version" }, NULL, &answer);
     for (const struct kind *k = kinds; k < kinds + sizeof kinds / sizeof *kinds; k++) {

@@ -17,24 +17,16 @@ static bool begins_with(const char *text, const char *prefix)
 
 /* ---- the workload ---- */
 
-static bool has_mark(json_t *workload, const char *key)
-{
-    return json_object_get(tree_get(workload, "metadata.labels"), key) || tree_annotation(workload, key)[0];
-}
-
 const char *judge_page_of_tool(const struct facts *f, const struct inject *j)
 {
-    static const char *const of_gitops[] = { "kustomize.toolkit.fluxcd.io/name", "helm.toolkit.fluxcd.io/name",
-                                             "argocd.argoproj.io/tracking-id", "argocd.argoproj.io/instance" };
     json_t *workload = f->workload ? f->workload : j->workload;
-    for (size_t i = 0; i < sizeof of_gitops / sizeof *of_gitops; i++)
-        if (has_mark(workload, of_gitops[i]))
-            return "docs/gitops.md";
-    if (tree_find(tree_get(workload, "metadata.managedFields"), "manager", "argocd-controller"))
+    bool is_of_flux =
+        running_has_mark(workload, "kustomize.toolkit.fluxcd.io/name") || running_has_mark(workload, "helm.toolkit.fluxcd.io/name");
+    if (is_of_flux || running_is_of_argo(workload))
         return "docs/gitops.md";
 
     bool has_label = tree_is(json_object_get(tree_get(workload, "metadata.labels"), "app.kubernetes.io/managed-by"), "", "Helm");
-    return has_label || has_mark(workload, "meta.helm.sh/release-name") ? "docs/helm.md" : NULL;
+    return has_label || running_has_mark(workload, "meta.helm.sh/release-name") ? "docs/helm.md" : NULL;
 }
 
 /* ---- the rules of inject ---- */
@@ -66,11 +58,15 @@ void judge_step(struct doctor_report *r, const char *what, const struct inject *
 
 void judge_safety(struct doctor_report *r, const struct step_facts *f, const struct step *s)
 {
+    char sentence[MESSAGE_MAX];
     if (s->safety != STEP_SAFE) {
         doctor_find(r, s->safety == STEP_UNSAFE ? DOCTOR_FAIL : DOCTOR_WARN, "conversion", "%s", s->cause);
         doctor_advise(r, "%s", s->remedy);
     }
-    if (!f->workload && s->safety != STEP_UNSAFE) {
+    TREE_EACH (object, f->input->inputs)
+        if (step_undoes(f, object, sentence))
+            add_sentence(r, DOCTOR_FAIL, "conversion", sentence);
+    if (!f->running.workload && s->safety != STEP_UNSAFE) {
         doctor_find(r, DOCTOR_WARN, "new", "namespace %s has no %s %s, so it is checked as a new application", f->namespace_,
                     tree_text(f->input->workload, "kind"), f->input->name);
         doctor_advise(r, "if it runs already, correct -n, --context or its name");

@@ -15,7 +15,7 @@ bool judge_has_new_account(const struct inject *j);
 /* Reports the refusals of a step with this grade, and its warnings. Leaves out what the report has already. */
 void judge_step(struct doctor_report *r, const char *what, const struct inject *j, enum doctor_grade grade);
 
-/* Fails if the step is unsafe. Warns if it is unproven, or if the workload is missing. */
+/* Fails if the step is unsafe, or undoes another conversion. Warns if it is unproven, or if the workload is missing. */
 void judge_safety(struct doctor_report *r, const struct step_facts *f, const struct step *s);
 
 /* Judges what `inject` cannot see: accounts, running Pods, the program's options, and the server. `j` is the next step. */

@@ -140,10 +140,9 @@ static bool refuse_beside_other_check(const struct run *run)
 /* Returns the objects that have our name. *ret_now_us is the server's time. */
 static json_t *find_other_check(const struct run *run, int64_t *ret_now_us)
 {
-    static const char *const kinds[][2] = { { "v1", "Pod" },
-                                            { "rbac.authorization.k8s.io/v1", "RoleBinding" },
-                                            { "rbac.authorization.k8s.io/v1", "Role" },
-                                            { "v1", "ServiceAccount" } };
+    static const char *const kinds[][2] = {
+        { "v1", "Pod" }, { CLUSTER_RBAC, "RoleBinding" }, { CLUSTER_RBAC, "Role" }, { "v1", "ServiceAccount" }
+    };
     struct cluster_answer answer;
     json_t *objects = json_array();
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
@@ -151,7 +150,7 @@ static json_t *find_other_check(const struct run *run, int64_t *ret_now_us)
         json_t *object = cluster_request(run->client, "GET", target, NULL, &answer);
         if (json_object_get(tree_get(object, "metadata.labels"), PREFLIGHT_LABEL)) {
             json_array_append(objects, object);
-            *ret_now_us = answer.date_us ? answer.date_us : now_wall_us();
+            *ret_now_us = cluster_now_us(&answer);
         }
         json_decref(object);
     }

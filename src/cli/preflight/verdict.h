@@ -6,13 +6,11 @@
 #include "cli/inject/step.h"
 
 struct verdict {
-    const char *name; /* of the workload */
+    const struct step_facts *facts;
     bool has_failed;
     bool lacks_cluster_bindings;
-    struct step step;            /* the next one */
-    int replicas;                /* for --replicas of its command; 0: omit it */
-    const char *page;            /* of the manual, which has the next step; NULL: print its command */
-    const char *cluster_options; /* as in struct cluster_client */
+    struct step step; /* the next one */
+    const char *page; /* of the manual, which has the next step; NULL: print its command */
 };
 
 void verdict_print(const struct call *call, const struct verdict *v);

@@ -92,8 +92,8 @@ static void decide(struct example e, char ret[MESSAGE_MAX])
                             .namespace_ = "shop",
                             .names_namespace = !e.lacks_namespace,
                             .cluster_options = " --context=c --namespace=shop",
-                            .workload = parse("value: ", e.workload, ""),
-                            .pods = e.hides_pods ? NULL : parse("value: [", e.pods, "]") };
+                            .running.workload = parse("value: ", e.workload, ""),
+                            .running.pods = e.hides_pods ? NULL : parse("value: [", e.pods, "]") };
     step_decide(&f, &step);
     ret[0] = '\0';
     if (step.safety == STEP_SAFE)
@@ -101,8 +101,8 @@ static void decide(struct example e, char ret[MESSAGE_MAX])
     else
         append_text(ret, MESSAGE_MAX, "%s: %s: %s", step.safety == STEP_UNSAFE ? "unsafe" : "unproven", step.cause, step.remedy);
 
-    json_decref(f.workload);
-    json_decref(f.pods);
+    json_decref(f.running.workload);
+    json_decref(f.running.pods);
     inject_free(&input);
     json_decref(request.options);
 }

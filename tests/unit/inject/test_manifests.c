@@ -75,7 +75,8 @@ static void check(struct example e)
 {
     char input[4096];
     snprintf(input, sizeof input,
-             "{apiVersion: apps/v1, kind: Deployment, metadata: {name: app}, spec: {selector: {matchLabels: &labels {app: a}}, template: "
+             "{<<: {kind: Deployment}, " /* a merge, so that an example can give another kind */
+             "apiVersion: apps/v1, metadata: {name: app}, spec: {selector: {matchLabels: &labels {app: a}}, template: "
              "{metadata: {labels: *labels}, spec: {containers: [&c {name: c, image: own, command: [work], %s}], %s}}, %s}, %s}\n---\n%s",
              or_empty(e.container), or_empty(e.pod), or_empty(e.spec), or_empty(e.top), or_empty(e.beside));
     char *once = pass(e, input);

@@ -52,6 +52,16 @@ static void types_stay(void **state)
     passes("[!!str 5, ~, 'n']", "- \"5\"\n- null\n- \"n\"\n");
 }
 
+static void only_a_repeated_kind_is_rejected(void **state)
+{
+    (void)state;
+    reads("kind: Service\nspec: {}\nkind: Deployment\n", "line 3 has a second `kind` in one document: put a line with ---");
+    reads("a: 1\n---\nkind: Service\n\"kind\": Service\n", "line 4 has a second `kind`");
+    passes("kind: Service\n---\nkind: Service\n", NULL);
+    passes("kind: A\nspec: 1\nspec: 2\nref: {kind: B, kind: C}\n", "kind: A\nspec: 2\nref:\n  kind: C\n");
+    passes("<<: {kind: A}\nkind: B\n", "kind: B\n");
+}
+
 static void json_and_several_documents(void **state)
 {
     (void)state;
@@ -127,6 +137,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(types_stay),
+        cmocka_unit_test(only_a_repeated_kind_is_rejected),
         cmocka_unit_test(json_and_several_documents),
         cmocka_unit_test(line_ends_are_kubectls),
         cmocka_unit_test(utf16_is_decoded_or_rejected),

@@ -1,0 +1,51 @@
+/* A deployment tool deletes a hook before it creates it again. If the hook is a service account, the tokens of the running Pods become
+ * void, and the kubelet replaces them only after about 48 minutes. */
+#include <string.h>
+
+#include "inject/internal.h"
+#include "inject/running.h"
+
+/* `phases` is a list with commas. */
+static bool has_phase(const char *phases, const char *wanted)
+{
+    for (const char *at = phases; *at; at += strspn(at, ", ")) {
+        size_t size = strcspn(at, ", ");
+        if (size == strlen(wanted) && strncmp(at, wanted, size) == 0)
+            return true;
+        at += size;
+    }
+    return false;
+}
+
+/* `workload` shows which tool applies the updates. If it does not, the account may be meant for any of them. */
+static bool is_hook_of_updates(json_t *account, json_t *workload)
+{
+    const char *of_helm = tree_annotation(account, "helm.sh/hook"), *of_argo = tree_annotation(account, "argocd.argoproj.io/hook");
+    bool runs_in_install = has_phase(of_helm, "pre-install") || has_phase(of_helm, "post-install");
+    bool runs_in_upgrade = has_phase(of_helm, "pre-upgrade") || has_phase(of_helm, "post-upgrade");
+    bool runs_in_sync = has_phase(of_argo, "PreSync") || has_phase(of_argo, "Sync") || has_phase(of_argo, "PostSync");
+
+    /* Argo CD cannot tell an installation from an upgrade. Its own annotation overrides Helm's. */
+    if (running_is_of_argo(workload))
+        return of_argo[0] ? runs_in_sync : runs_in_upgrade || runs_in_install;
+    if (running_has_mark(workload, "kustomize.toolkit.fluxcd.io/name")) /* Flux knows no hooks */
+        return false;
+    if (running_has_mark(workload, "meta.helm.sh/release-name"))
+        return runs_in_upgrade;
+    return runs_in_upgrade || runs_in_sync;
+}
+
+void inject_check_hooks(struct inject *j)
+{
+    const struct inject_running *running = &j->request->running;
+    const char *name = inject_account_of(j);
+    json_t *account = inject_find_nearby(j, "ServiceAccount", name);
+    if (!is_hook_of_updates(account ? account : running->account, running->workload ? running->workload : j->workload))
+        return;
+
+    bool is_check = j->request->cluster != NULL;
+    inject_report(is_check ? j->refusals : j->warnings,
+                  "the service account %s is a hook, so each update replaces it, and no worker runs until the Pods restart: give the Pods "
+                  "an account with another name that is no hook",
+                  name);
+}
