@@ -527,7 +527,7 @@ def next_step(here, *options):
     method, body = here.dry_runs()["deployments"]
     assert set(here.dry_runs()) == {"deployments", "services"}
     is_first = "type: Recreate" in body
-    assert ("first step" in result.lines[-2]) == is_first and "inject --live" in result.lines[-1], result.text
+    assert ("Next is the first step" in result.text) == is_first and "inject --live" in result.lines[-1], result.text
     assert ("--replicas" in result.lines[-1]) == (bool(options) or not is_first), result.text
     assert result.finds_no_workload == (method == "POST"), result.text
     return method, "first" if is_first else int(re.search(r"^  replicas: (\d+)", body, re.MULTILINE)[1])
@@ -613,18 +613,25 @@ def test_a_healthy_setup_gets_few_lines_and_all_with_v(here):
     assert not any(re.search(r"- '?-v", body) for _, _, body in here.relay.requests)
 
 
-def test_the_printed_command_does_the_step(here):
+def test_the_printed_command_does_both_steps_and_waits_for_each(here):
     here.add(WEB)
     words = ["sh", "-c", "echo 'a b' $HOME; web"]
     result = here.check([WEB], GOAL, "--lease-dur", "20s", "--check=test -e '/a b'", "--no-sidecar", "--", *words, file="my app.yaml").expect()
     environment = {**here.environment(), "LEASEHOLD_NAMESPACE": "ignored", "KUBECONFIG": str(here.folder / "direct")}
     (here.folder / "direct").write_text(here.server.kubeconfig(RESTRICTED).read_text().replace("- name: real\n  context:", "- name: here\n  context:"))
-    subprocess.run(result.lines[-1], shell=True, cwd=here.folder, env=environment, check=True)
+    assert result.lines[-2].endswith("run it twice:")
 
-    spec = here.get(WEB)["spec"]
-    command = spec["template"]["spec"]["containers"][0]["command"]
-    assert (spec["replicas"], len(spec["template"]["spec"]["initContainers"]), command[-3:]) == (1, 1, words)
-    assert {"--lease-duration=20s", "--check=test -e '/a b'"} <= set(command)
+    for replicas in 1, 3:
+        with subprocess.Popen(result.lines[-1], shell=True, cwd=here.folder, env=environment, stdout=subprocess.PIPE, text=True) as step:
+            assert any(line.startswith("Waiting for deployment") for line in step.stdout), "the command does not wait for the rollout"
+            counts = dict.fromkeys(("replicas", "updatedReplicas", "readyReplicas", "availableReplicas"), replicas)
+            here.set_status(WEB, observedGeneration=here.get(WEB)["metadata"]["generation"], **counts)
+            assert step.wait(120) == 0
+
+        spec = here.get(WEB)["spec"]
+        command = spec["template"]["spec"]["containers"][0]["command"]
+        assert (spec["replicas"], len(spec["template"]["spec"]["initContainers"]), command[-3:]) == (replicas, 1, words)
+        assert {"--lease-duration=20s", "--check=test -e '/a b'"} <= set(command)
 
 
 @pytest.mark.parametrize("metadata, file, page", [
