@@ -11,6 +11,8 @@ import json
 import socket
 import subprocess
 import threading
+import time
+import uuid
 from collections.abc import Iterable, Iterator
 from typing import Any
 
@@ -19,6 +21,7 @@ from support.process import die_with_parent, wait_for
 
 PATIENCE_S = 90
 MISSING_IMAGE = "missing"  # a Pod with this tag never starts
+EVICTED, NODE_LOST = "Evicted", "NodeLost"  # reasons in a Pod's status. A lost node is switched off
 LONG_AGO = "2020-01-01T00:00:00Z"  # a Pod that is ready since then need not wait for minReadySeconds
 NOT_FOUND, CONFLICT = 404, 409
 
@@ -41,21 +44,49 @@ def controller_manager(server: RealServer, controllers: str) -> Iterator[None]:
             manager.kill()
 
 
-def lock_of(pod: Any) -> str | None:
-    """None for an unconverted Pod or template. It does not share the product's code, so it knows only the options that the tests give."""
+def options_of(pod: Any) -> dict[str, str]:
+    """The options of `leasehold run`. An unconverted Pod or template has none.
+
+    It does not share the product's code, so it knows only the options that the tests give.
+    """
     command = pod["spec"]["containers"][0].get("command", [])
     if command[1:2] != ["run"]:
-        return None
-    options = dict(word.partition("=")[::2] for word in command[3:command.index("--")])
-    return f"{options.get('--lock', 'lease')}/{options.get('--lock-name', command[2])}"
+        return {}
+    return {"--lock": "lease", "--lock-name": command[2]} | dict(word.partition("=")[::2] for word in command[3:command.index("--")])
+
+
+def lock_of(pod: Any) -> str | None:
+    options = options_of(pod)
+    return f"{options['--lock']}/{options['--lock-name']}" if options else None
 
 
 def can_start(pod: Any) -> bool:
     return not any(one["image"].endswith(f":{MISSING_IMAGE}") for one in pod["spec"]["containers"] + pod["spec"].get("initContainers", []))
 
 
+def is_leftover(pod: Any) -> bool:
+    return pod["status"].get("reason") in (EVICTED, NODE_LOST)
+
+
 def workers_of(pods: Iterable[Any]) -> set[str]:
-    return {lock_of(pod) or f"unconverted {pod['metadata']['name']}" for pod in pods if can_start(pod)}
+    return {lock_of(pod) or f"unconverted {pod['metadata']['name']}" for pod in pods if can_start(pod) and not is_leftover(pod)}
+
+
+def has_rolled_out(workload: Any) -> bool:
+    counts = {workload["status"].get(key, 0) for key in ("replicas", "updatedReplicas", "readyReplicas")}
+    return bool(counts == {workload["spec"]["replicas"]} and workload["status"].get("observedGeneration") == workload["metadata"]["generation"])
+
+
+def await_queues(server: RealServer, kind: str) -> None:
+    """Waits until the controllers and the kubelet have handled all earlier events, however busy the machine is.
+
+    A new workload in another namespace passes through the same queues.
+    """
+    labels, path = {"probe": uuid.uuid4().hex}, f"/apis/apps/v1/namespaces/kube-public/{kind.lower()}s"
+    template = {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "probe", "image": "probe"}]}}
+    probe = {"metadata": {"name": f"probe-{labels['probe']}"}, "spec": {"selector": {"matchLabels": labels}, "template": template}}
+    path += "/" + server.request("POST", path, probe, timeout_s=PATIENCE_S)["metadata"]["name"]
+    wait_for(lambda: has_rolled_out(server.request("GET", path, timeout_s=PATIENCE_S)), "the queues of the controllers", PATIENCE_S, 0.1)
 
 
 class Kubelet:
@@ -67,6 +98,7 @@ class Kubelet:
         self.pods: dict[str, dict[str, Any]] = collections.defaultdict(dict)  # by namespace and uid
         self.peaks: dict[str, set[str]] = collections.defaultdict(set)
         self.ending: set[str] = set()
+        self.pulling: set[str] = set()
         self.is_closed = False
         self.connection = server.connect(timeout_s=None)
         self.connection.request("GET", "/api/v1/pods?watch=true&timeoutSeconds=86400", headers=server.headers())
@@ -98,12 +130,14 @@ class Kubelet:
 
     def tend(self, pod: Any) -> None:
         metadata = pod["metadata"]
+        if is_leftover(pod):
+            return
         if "deletionTimestamp" in metadata:
             if metadata["namespace"] in self.ending:
                 self.write("DELETE", pod, "", {"gracePeriodSeconds": 0, "preconditions": {"uid": metadata["uid"]}})
         elif "nodeName" not in pod["spec"]:  # the server removes a Pod without a node at once
             self.write("POST", pod, "/binding", {"metadata": {"name": metadata["name"]}, "target": {"name": "node"}})
-        elif pod["status"]["phase"] == "Pending" and can_start(pod):
+        elif pod["status"]["phase"] == "Pending" and can_start(pod) and metadata["namespace"] not in self.pulling:
             ready = {"type": "Ready", "status": "True", "lastTransitionTime": LONG_AGO}
             self.write("PATCH", pod, "/status", {"metadata": {"resourceVersion": metadata["resourceVersion"]},
                                                  "status": {"phase": "Running", "conditions": [ready]}})
@@ -127,6 +161,29 @@ class Kubelet:
             with self.lock:
                 self.ending.remove(namespace)
 
+    @contextlib.contextmanager
+    def pulling_images(self, namespace: str) -> Iterator[None]:
+        """Meanwhile no Pod starts, so a rollout stays in its middle."""
+        with self.lock:
+            self.pulling.add(namespace)
+        try:
+            yield
+        finally:
+            with self.lock:
+                self.pulling.remove(namespace)
+                for pod in self.pods[namespace].values():
+                    self.tend(pod)
+
+    def evict(self, pod: Any) -> None:
+        self.write("PATCH", pod, "/status", {"status": {"phase": "Failed", "reason": EVICTED, "conditions": None}})
+
+    def lose_node(self, pod: Any) -> None:
+        """Kubernetes deletes the Pod, but no kubelet confirms its end."""
+        self.write("PATCH", pod, "/status", {"status": {"reason": NODE_LOST, "conditions": None}})
+        self.write("DELETE", pod, "", {"gracePeriodSeconds": 1})
+        overdue = time.time() + 2  # timestamps have whole seconds
+        wait_for(lambda: time.time() > overdue, "the end of the grace period", PATIENCE_S, 0.1)
+
     def take_peak(self, namespace: str) -> set[str]:
         """Returns the most workers that the namespace has had at once since the last call."""
         def versions(pods: Iterable[Any]) -> set[str]:
@@ -146,6 +203,6 @@ class Kubelet:
 
 @contextlib.contextmanager
 def cluster_with_pods() -> Iterator[Kubelet]:
-    with (RealServer() as server, controller_manager(server, "deployment,replicaset,statefulset,garbagecollector"),
+    with (RealServer() as server, controller_manager(server, "deployment,replicaset,statefulset,garbagecollector,clusterrole-aggregation"),
           contextlib.closing(Kubelet(server)) as kubelet):
         yield kubelet

@@ -1,15 +1,18 @@
 """A user with one application in a new namespace, who types the commands of the guides for kubectl, Helm 3 or Helm 4."""
 from __future__ import annotations
 
+import contextlib
 import itertools
 import json
 import os
 import re
 import subprocess
+import time
+from collections.abc import Callable, Iterator
 from typing import Any
 
-from interop.controllers import PATIENCE_S, Kubelet, lock_of, node_programs
-from interop.realserver import REPOSITORY
+from interop.controllers import PATIENCE_S, Kubelet, await_queues, has_rolled_out, is_leftover, lock_of, node_programs
+from interop.realserver import ADMIN, REPOSITORY, RESTRICTED
 from support import BUILD
 from support.manual import blocks_of
 from support.paste import paste
@@ -17,6 +20,10 @@ from support.process import wait_for
 
 TOOLS = "kubectl", "helm3", "helm4"
 LABELS = {"app": "reports"}
+SEPARATOR = "---\n"
+APIS = {"Pod": "api/v1", "Service": "api/v1", "ServiceAccount": "api/v1",
+        "Role": "apis/rbac.authorization.k8s.io/v1", "RoleBinding": "apis/rbac.authorization.k8s.io/v1"}
+QUIET_S = 1  # after this time without a change, a rollout may be stuck
 NUMBERS = itertools.count()
 Done = subprocess.CompletedProcess[str]
 
@@ -40,7 +47,9 @@ class User:
         self.kubelet, self.server, self.tool, self.kind = kubelet, kubelet.server, tool, kind
         self.namespace = f"shop-{next(NUMBERS)}"
         self.name, self.tag = "reports", "1"
+        self.account: str | None = None
         self.more_objects: list[Any] = []
+        self.edit: Callable[[str], str] = str  # changes the text of app.yaml
         # The schema of the server takes long to read.
         self.flags = ["--validate=false", "--openapi-patch=false"] if tool == "kubectl" else ["--disable-openapi-validation"]
         self.history: list[str] = []
@@ -63,13 +72,15 @@ class User:
         metadata = {"name": self.name, "labels": {} if self.tool == "kubectl" else {"app.kubernetes.io/managed-by": "Helm"}}
         container = {"name": "reports", "image": f"reports-worker:{self.tag}", "ports": [{"containerPort": 80}]}
         container |= {"command": ["reports-worker"]} if self.tool == "kubectl" else {}  # Helm's guide gives it after --
-        spec = {"replicas": 1, "selector": {"matchLabels": LABELS}, "template": {"metadata": {"labels": LABELS}, "spec": {"containers": [container]}}}
+        pod = {"containers": [container]} | ({"serviceAccountName": self.account} if self.account else {})
+        spec = {"replicas": 1, "selector": {"matchLabels": LABELS}, "template": {"metadata": {"labels": LABELS}, "spec": pod}}
         return [{"apiVersion": "v1", "kind": "Service", "metadata": {"name": "reports"}, "spec": {"selector": LABELS, "ports": [{"port": 80}]}},
                 {"apiVersion": "apps/v1", "kind": self.kind, "metadata": metadata, "spec": spec}, *self.more_objects]
 
     def type(self, command: str, shell: str | None = None) -> Done:
         """With a shell, the command is pasted into it."""
-        (self.folder / "app.yaml").write_text("\n---\n".join(map(json.dumps, self.manifests())))
+        documents = ("".join(f"{key}: {json.dumps(value)}\n" for key, value in one.items()) for one in self.manifests())
+        (self.folder / "app.yaml").write_text(self.edit(SEPARATOR.join(documents)))
         environment = {"HOME": str(self.folder), "KUBECONFIG": str(self.folder / "kubeconfig"), "KUBECACHEDIR": str(self.server.folder / "kube-cache"),
                        "PATH": f"{self.folder}:{BUILD.resolve()}:{self.server.programs}:{os.environ['PATH']}"}
         if shell:
@@ -79,6 +90,25 @@ class User:
                                   check=False, timeout=PATIENCE_S)
         self.history.append(f"$ {command}\n{done.stderr}status {done.returncode}")
         return done
+
+    @contextlib.contextmanager
+    def with_role(self, role: str) -> Iterator[None]:
+        """Meanwhile the commands have only this ClusterRole, in the application's namespace."""
+        def is_granted() -> bool:
+            review = {"spec": {"user": RESTRICTED, "resourceAttributes": {"namespace": self.namespace, "verb": "list", "resource": "pods"}}}
+            return bool(self.server.request("POST", "/apis/authorization.k8s.io/v1/subjectaccessreviews", review, timeout_s=PATIENCE_S)["status"]["allowed"])
+
+        if not self.find("RoleBinding", role):
+            self.must(self.kubectl(f"create rolebinding {role} --clusterrole={role} --user={RESTRICTED}"))
+        wait_for(is_granted, f"the role {role}", PATIENCE_S, 0.1)
+
+        kubeconfig = self.folder / "kubeconfig"
+        usual = kubeconfig.read_text()
+        kubeconfig.write_text(usual.replace(self.server.tokens[ADMIN], self.server.tokens[RESTRICTED]))
+        try:
+            yield
+        finally:
+            kubeconfig.write_text(usual)
 
     def story(self) -> str:
         return "\n".join(self.history)
@@ -120,20 +150,21 @@ class User:
         with self.kubelet.ending_pods(self.namespace):
             return self.type(command.replace("--cascade", f"-n {namespace} --cascade").replace("&&", joint))
 
-    def follow_remedy(self, refusal: str) -> None:
-        """Runs the deletion that the message offers, if any."""
+    def follow_remedy(self, refusal: str) -> bool:
+        """Runs the deletion that the message offers. Returns false if there is none."""
         if not (found := re.search(r"`(kubectl [^`]* delete [^`]*)`", refusal)):
-            return
+            return False
         command = found[1]
         if pod := re.search(r"but Pod (\S+) matches", refusal):
             command = command.replace("KIND/NAME", self.top_owner("Pod", pod[1]))
         with self.kubelet.ending_pods(self.namespace):
             self.must(self.type(command))
+        return True
 
     # ---- the namespace ----
 
     def items(self, kind: str) -> list[Any]:
-        api = "api/v1" if kind in ("Pod", "Service") else "apis/apps/v1"
+        api = APIS.get(kind, "apis/apps/v1")
         return list(self.server.request("GET", f"/{api}/namespaces/{self.namespace}/{kind.lower()}s", timeout_s=PATIENCE_S)["items"])
 
     def find(self, kind: str, name: str) -> Any:
@@ -161,24 +192,40 @@ class User:
             return is_observed and bool(not workloads or self.items("Pod"))
         wait_for(has_seen, lambda: f"the controllers:\n{self.story()}", PATIENCE_S, 0.05)
 
-    def settle(self) -> None:
+    def controlled(self) -> list[Any]:
+        return self.items(self.kind) + self.items("ReplicaSet") + self.items("Pod")
+
+    def is_at_rest(self) -> bool:
+        """True if the controllers have nothing more to do, also in a rollout that is stuck."""
+        before = self.controlled()
+        await_queues(self.server, self.kind)
+        return self.controlled() == before
+
+    def await_rest(self) -> None:
+        wait_for(self.is_at_rest, lambda: f"the controllers to rest:\n{self.story()}", PATIENCE_S, 0.05)
+
+    def settle(self, may_get_stuck: bool = False) -> None:
         """Waits for the end of each rollout, and of each deleted Pod."""
-        def has_rolled_out(one: Any) -> bool:
-            counts = {one["status"].get(key, 0) for key in ("replicas", "updatedReplicas", "readyReplicas")}
-            return bool(counts == {one["spec"]["replicas"]} and one["status"].get("observedGeneration") == one["metadata"]["generation"])
+        seen, seen_at = [], time.monotonic()
 
         def is_abandoned(one: Any, owners: set[str]) -> bool:
             return "deletionTimestamp" in one["metadata"] or any(owner["uid"] not in owners for owner in one["metadata"].get("ownerReferences", []))
 
         def has_settled() -> bool:
-            workloads = self.items(self.kind)
-            if not all(map(has_rolled_out, workloads)):
+            nonlocal seen, seen_at
+            is_complete = all(map(has_rolled_out, self.items(self.kind)))
+            if not is_complete and not may_get_stuck:
                 return False
-            objects = workloads + self.items("ReplicaSet") + self.items("Pod")
-            owners = {one["metadata"]["uid"] for one in objects}
-            return not any(is_abandoned(one, owners) for one in objects)
 
-        self.history.append("(the rollout ends)")
+            objects = self.controlled()
+            if objects != seen:
+                seen, seen_at = objects, time.monotonic()
+            owners = {one["metadata"]["uid"] for one in objects}
+            if any(is_abandoned(one, owners) and not is_leftover(one) for one in objects):
+                return False
+            return is_complete or (time.monotonic() > seen_at + QUIET_S and self.is_at_rest() and self.controlled() == seen)
+
+        self.history.append("(the controllers settle)")
         with self.kubelet.ending_pods(self.namespace):
             wait_for(has_settled, lambda: f"the end of the rollout:\n{self.kubectl('get all').stdout}\n{self.story()}", PATIENCE_S, 0.1)
 
