@@ -129,18 +129,42 @@ void inject_check_no_label(struct inject *j)
         inject_refuse(j, "a Service could still select %s: add the Services to the input, or inject the original manifest", key);
 }
 
-/* Sets --label-pod to the label of the running Pods, if a Service of the cluster may need it. Returns false if none does. */
+/* Returns the converted workload of the cluster. After its deletion or a rollback, it returns a converted Pod that is left, or NULL. */
+static json_t *find_converted(const struct inject *j)
+{
+    if (running_is_wrapped(j->request->running.workload))
+        return j->request->running.workload;
+    TREE_EACH (pod, j->request->running.pods)
+        if (running_is_pod_of(j->workload, pod) && running_is_wrapped(pod))
+            return pod;
+    return NULL;
+}
+
+/* True if the Service selects Pods of the workload, and no converted Pod of another one. */
+static bool is_only_for_workload(const struct inject *j, json_t *service, const char *key)
+{
+    TREE_EACH (pod, j->request->running.pods) {
+        bool is_of_other = tree_is(pod, "kind", "Pod") && !running_owns(j->workload, pod);
+        if (is_of_other && running_is_wrapped(pod) && selects(service, inject_pods_of(pod).labels, key))
+            return false;
+    }
+    return selects(service, tree_get(j->workload, POD_LABELS), key);
+}
+
+/* Sets --label-pod if a Service of the cluster may need the label of the running Pods, or else needs ours. Returns false if none does. */
 static bool keep_running_label(struct inject *j)
 {
-    const struct inject_running *running = &j->request->running;
-    json_t *arguments = running_arguments(running->workload);
-    const char *option = running_option(arguments, "--label-pod"), *label = option ? option : "";
+    json_t *services = j->request->running.services, *arguments = running_arguments(find_converted(j));
+    const char *option = running_option(arguments, "--label-pod");
+    bool has_label = option && option[0];
+    const char *label = has_label ? option : LEADER_LABEL;
     char key[MESSAGE_MAX];
     snprintf(key, sizeof key, "%.*s", (int)strcspn(label, "="), label);
 
-    bool is_needed = label[0] && !running->services;
-    TREE_EACH (service, running->services)
-        is_needed |= needs_label(j, service, key);
+    bool is_needed = has_label && !services;
+    TREE_EACH (service, services)
+        if (needs_label(j, service, key))
+            is_needed |= has_label || is_only_for_workload(j, service, key);
     if (is_needed)
         tree_set(j->options, "--label-pod", json_string(label));
     json_decref(arguments);

@@ -93,6 +93,20 @@ def test_an_update_without_the_service_keeps_its_label(here, options):
     assert "keeps the label" in check(here, [WEB], GOAL)
 
 
+@pytest.mark.parametrize(("label", "deleted"), [("role=leader", {"deployments"}), (LEADER, {"deployments", "pods"})])
+def test_the_label_outlasts_a_deletion_of_the_workload(here, label, deleted):
+    convert_with_service(here, f"--label-pod={label}")
+    here.server.objects = {key: one for key, one in here.server.objects.items() if key[0] not in deleted}
+    assert f"--label-pod={label}" in command_of(step(here, [WEB], GOAL, "-n", "shop")[0])
+
+
+def test_a_workload_does_not_join_the_service_of_a_converted_neighbour(here):
+    convert_with_service(here)
+    neighbour = workload(metadata={"name": "mailer"})  # with the same labels
+    here.server.add(neighbour)
+    assert without_uids(step(here, [neighbour])[0]) == here.offline([neighbour])
+
+
 def test_the_label_stays_if_services_may_not_be_listed(here):
     before = convert_with_service(here)
     here.server.reject(403, "GET", "services")

@@ -310,7 +310,7 @@ def test_a_user_without_rights_is_told_so(here):
 # The input, an object that is only in the cluster, the finding, and a similar object that does no harm.
 OBSTACLES = {
     "service": ([WEB], service(), "fail  standbys: Service front would also send requests to standbys; add it to the input", service({"app": "other"})),
-    "service of the leader": ([WEB], service({**LABELS, "leasehold.dev/leader": "true"}), "fail  conversion: Service front .* would reach no Pod",
+    "service of the leader": ([WEB], service({**LABELS, "leasehold.dev/leader": "true"}), "warn  conversion: the leader keeps the label",
                               service({"app": "other", "leasehold.dev/leader": "true"})),
     "autoscaler": ([WEB], autoscaler(), "fail  conversion: HorizontalPodAutoscaler scaler scales web", autoscaler("other")),
     "other workload": ([WEB, service()], workload(name="canary", labels={**LABELS, "track": "canary"}),

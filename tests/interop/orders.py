@@ -83,6 +83,7 @@ SLIPS = {
     "forgotten replicas": ([*CONVERSION, "forget_replicas"], "helm3", "the standbys are gone"),
     "new account": ([*CONVERSION, "change_account_and_break"], "helm4", NO_LOCK),
     "forgotten Service": ([*CONVERSION, "forget_service"], "kubectl", NO_LABEL),
+    "orphan without its Service": ([*CONVERSION, "orphan", "forget_service"], "kubectl", None),
     "forgotten separator": ([*CONVERSION, "forget_separator"], "kubectl", None),  # inject always refuses it
     "evicted Pod": (["update_beside_evicted_pod"], "kubectl", None),  # the harm depends on the version of Kubernetes
     "lost node": (["update_beside_lost_pod"], "helm3", NO_POD),
