@@ -11,7 +11,7 @@
 # The Pods need their account and its Role until they have ended. Otherwise the next installation waits for an hour. Helm, Argo CD and Flux
 # keep these objects because of their annotations, but kubectl does not. So before `kubectl delete -f`, run:
 #
-#   kubectl delete deployment reports --cascade=foreground -n default
+#   kubectl delete deployment reports --interactive=false --cascade=foreground -n default
 apiVersion: v1
 kind: ServiceAccount
 metadata:

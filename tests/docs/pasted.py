@@ -39,7 +39,8 @@ def deletes_without_a_replacement(commands: str) -> bool:
 
 
 def takes_both_steps(commands: str) -> bool:
-    return bool(CHANGE.search(commands) and len(re.findall("leasehold inject|--post-renderer leasehold", commands)) > 1)
+    steps = [pipe for pipe in re.split(r"&&|\n|;", commands) if re.search("leasehold inject|--post-renderer ", pipe)]
+    return bool(CHANGE.search(commands) and len(steps) > 1)
 
 
 def has(pattern: str) -> Callable[[str], bool]:
@@ -56,6 +57,9 @@ RULES: dict[str, Callable[[str], bool]] = {
     "a failure of inject empties the file: write another one, and rename it": has(r"leasehold inject [^|&\n]*> *\S+\.ya?ml\b"),
     "the reader's labels differ: ask the Deployment for its selector": has(r"kubectl (?!get )[^|&\n]* (-l|--selector)[ =]app"),
     "an alias of the reader would replace the name of this function": has(r"(?m)^\w+ *\(\)"),
+    "a kuberc can cancel the deletion, with status 0: give --interactive=false": has(r"kubectl (-n \S+ )?delete (?![^|&\n]*--interactive=false)"),
+    "a kuberc can choose server-side apply, which rejects a first step or a client's dry run: give --server-side=false":
+        has(r"(leasehold inject [^&\n]*\| kubectl apply|kubectl apply(?=[^|&\n]*--dry-run=client))(?![^|&\n]*--server-side)"),
 }
 
 

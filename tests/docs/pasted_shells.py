@@ -13,7 +13,7 @@ from support.paste import SHELLS, paste
 
 BLOCKS = list(command_blocks(ROOT))
 PAGES = "README.md", "docs/install.md", "docs/inject.md", "docs/operating.md", "docs/helm.md", "docs/troubleshooting.md"
-STAND_INS = "curl", "docker", "git", "grep", "helm", "kubectl", "kustomize", "leasehold", "make"
+STAND_INS = "awk", "curl", "docker", "git", "grep", "helm", "kubectl", "kustomize", "leasehold", "make"
 each_shell = pytest.mark.parametrize("shell", SHELLS)
 
 
@@ -93,14 +93,16 @@ def test_a_failure_keeps_the_kubeconfig_of_a_job(shell: str, tmp_path: pathlib.P
 
 FAULTY = (  # in the order of the rules
     "kubectl apply -f app.yaml\nkubectl rollout status deployment/reports",
-    "kubectl delete deployment reports &&\n  kubectl apply -f app.yaml",
-    "leasehold inject app.yaml | kubectl apply -f - &&\n  leasehold inject app.yaml --replicas 3 | kubectl apply -f -",
+    "kubectl delete deployment reports --interactive=false &&\n  kubectl apply -f app.yaml",
+    "leasehold inject app.yaml | kubectl replace -f - &&\n  leasehold inject app.yaml --replicas 3 | kubectl replace -f -",
     "make   # the reader's build",
     "curl 127.0.0.1:4040/leader?for=2s",
     "kubectl get deployment/reports service/reports -o yaml | leasehold inject",
     "helm template . \\\n  | leasehold inject -- worker >reports.yaml",
     "kubectl logs -n shop -l app=reports",
     'k() { kubectl "$@"; }',
+    "kubectl delete lease reports",
+    "leasehold inject app.yaml | kubectl apply -f -",
 )
 
 

@@ -1,4 +1,7 @@
-"""Pastes the manual's blocks into bash and zsh. If the reader's names differ from ours, a block works or stops before it does harm."""
+"""Pastes the manual's blocks into bash and zsh. If the reader's names differ from ours, a block works or stops before it does harm.
+
+The reader has the kuberc that Kubernetes suggests. kubectl 1.29 and 1.33 ignore that file.
+"""
 from __future__ import annotations
 
 import json
@@ -8,12 +11,15 @@ from typing import Any
 import pytest
 from interop.controllers import MISSING_IMAGE, PATIENCE_S, Kubelet, can_start, cluster_with_pods
 from interop.guide_user import Done, User
-from interop.realserver import REPOSITORY
+from interop.realserver import REPOSITORY, programs
 from support.manual import blocks_of
 from support.paste import SHELLS
 from support.process import wait_for
 
 CONVERSION = "inject.md", "leasehold inject --live"
+KUBERC = {"apiVersion": "kubectl.config.k8s.io/v1beta1", "kind": "Preference", "defaults": [
+    {"command": "apply", "options": [{"name": "server-side", "default": "true"}]},
+    {"command": "delete", "options": [{"name": "interactive", "default": "true"}]}]}
 each_shell = pytest.mark.parametrize("shell", SHELLS)
 # Helm is slow to start, so each version gets one shell.
 each_tool = pytest.mark.parametrize(("tool", "shell"), [("kubectl", "bash"), ("kubectl", "zsh"), ("helm3", "zsh"), ("helm4", "bash")])
@@ -25,11 +31,16 @@ class Reader(User):
     def __init__(self, kubelet: Kubelet, shell: str, tool: str = "kubectl") -> None:
         self.shell, self.service = shell, "reports"
         super().__init__(kubelet, tool)
+        (self.folder / ".kube").mkdir(exist_ok=True)
+        (self.folder / ".kube/kuberc").write_text(json.dumps(KUBERC))
 
     def manifests(self) -> list[Any]:
-        service, workload = json.loads(json.dumps(super().manifests()).replace('"app":', '"app.kubernetes.io/name":'))
+        service, *others = json.loads(json.dumps(super().manifests()).replace('"app":', '"app.kubernetes.io/name":'))
         service["metadata"]["name"] = self.service
-        return [service, workload]
+        return [service, *others]
+
+    def use(self, kubectl: str) -> None:
+        (self.folder / "kubectl").symlink_to(programs(kubectl) / kubectl)
 
     def blocks(self, page: str, part: str) -> list[str]:
         return [block.text for block in blocks_of(page, (REPOSITORY / "docs" / page).read_text()) if part in block.text]
@@ -64,6 +75,13 @@ class Reader(User):
         self.settle()
         assert len(self.kubelet.take_peak(self.namespace)) == 1, self.story()
 
+    def assert_removes(self) -> None:
+        self.must(self.paste(self.removal()))
+        self.assert_one_worker()
+        assert not self.is_converted()
+        assert self.find("Service", self.service)["spec"]["selector"] == self.workload()["spec"]["selector"]["matchLabels"]
+        assert not self.must(self.kubectl("get roles,rolebindings,serviceaccounts -o name")).stdout
+
 
 @pytest.fixture(scope="module")
 def kubelet() -> Iterator[Kubelet]:
@@ -71,18 +89,42 @@ def kubelet() -> Iterator[Kubelet]:
         yield started
 
 
-@each_shell
-def test_the_usual_path(kubelet: Kubelet, shell: str) -> None:
+def test_the_kuberc_takes_effect_and_accepts_our_manifests(kubelet: Kubelet) -> None:
+    reader = Reader(kubelet, "bash")
+    files = "deploy/stay-wrapped-policy.yaml", "deploy/deployment.yaml", "examples/camel/deployment.yaml", "examples/celery/beat.yaml"
+    done = reader.must(reader.type("kubectl apply -n default --dry-run=server" + "".join(f" -f {REPOSITORY / file}" for file in files)))
+    assert all("serverside-applied" in line for line in done.stdout.splitlines()), done.stdout
+    assert "cancelled" in reader.must(reader.kubectl(f"delete namespace {reader.namespace}")).stdout
+
+
+@pytest.mark.parametrize(("kubectl", "shell", "installed_by"), [
+    ("kubectl", "bash", "--server-side=false"), ("kubectl", "zsh", "--server-side"),
+    ("kubectl-1.29", "zsh", "--server-side=false"), ("kubectl-1.33", "bash", "--server-side=false")])
+def test_the_usual_path(kubelet: Kubelet, kubectl: str, shell: str, installed_by: str) -> None:
     reader = Reader(kubelet, shell)
-    reader.install()
+    reader.use(kubectl)
+    reader.must(reader.kubectl(f"apply -f app.yaml {installed_by}"))
+    reader.settle()
     for _ in "first step", "second step":
         reader.must(reader.follow(*CONVERSION))
         reader.settle()
     assert reader.has_standbys()
+    reader.assert_removes()
 
-    reader.must(reader.paste(reader.removal()))
-    reader.assert_one_worker()
-    assert not reader.is_converted()
+
+def test_the_removal_after_a_conversion_on_the_server_side(kubelet: Kubelet) -> None:
+    """An apply on the client side would keep the Service's selector here."""
+    reader = Reader(kubelet, "bash")
+    reader.flags += ["--server-side", "--force-conflicts"]
+    reader.convert()
+    reader.assert_removes()
+
+
+@pytest.mark.parametrize(("tool", "shell"), [("helm3", "zsh"), ("helm4", "bash")])
+def test_the_removal_with_helm(kubelet: Kubelet, tool: str, shell: str) -> None:
+    reader = Reader(kubelet, shell, tool)
+    reader.convert()
+    reader.assert_removes()
 
 
 @each_tool
@@ -99,7 +141,7 @@ def test_a_rejected_step_reports_no_success(kubelet: Kubelet, shell: str) -> Non
     reader = Reader(kubelet, shell)
     reader.flags = ["--server-side"]
     reader.install()
-    step = reader.block(*CONVERSION).replace("kubectl apply", "kubectl apply --server-side --force-conflicts")
+    step = reader.block(*CONVERSION).replace("--server-side=false", "--server-side --force-conflicts")
     for _ in "first step", "second step":
         reader.assert_stops(step, "rollingUpdate")
 
@@ -179,7 +221,7 @@ def test_uninstall(kubelet: Kubelet, tool: str, shell: str) -> None:
     reader.must(reader.type(f"kubectl config set-context --current --namespace={reader.namespace}"))
     block = reader.block("reference/kubernetes.md", "helm uninstall")
     if tool == "kubectl":
-        instead = "kubectl delete -f app.yaml --ignore-not-found"
+        instead = "kubectl delete -f app.yaml --ignore-not-found --interactive=false"
         assert f"`{instead}`" in (REPOSITORY / "docs/reference/kubernetes.md").read_text()
         block = block.replace("helm uninstall reports", instead)
 
