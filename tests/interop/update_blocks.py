@@ -65,13 +65,19 @@ def test_two_workloads_with_helm(kubelet: Kubelet, helm: str) -> None:
     reader = with_mailer(kubelet, helm)
     file = reader.folder / "both.sh"
     pipe = reader.block(REFERENCE, "-n shop --workload mailer").replace("shop", reader.namespace).replace("REGISTRY/", "")
-    block = reader.block(REFERENCE, "args=both.sh" if helm == "helm3" else "--script=both.sh").replace(" --wait", "")
-    reader.assert_stops(block, "both.sh")
+    block = reader.block(REFERENCE, "args=both.sh").replace(" --wait", "")
+    if helm == "helm4":
+        (reader.folder / "both").mkdir()
+        (reader.folder / "both/plugin.yaml").write_text(reader.block(REFERENCE, "postrenderer/v1"))
+        installation, flags = re.search(r"Run `(helm plugin .*?)` once, and give `(.*?)`", (REPOSITORY / "docs" / REFERENCE).read_text()).groups()
+        reader.must(reader.paste(installation))
+        block = block.replace("--post-renderer sh --post-renderer-args=both.sh", flags)
+    reader.assert_stops(block, "both")
 
     file.write_text(pipe)
     assert_converts_both(reader, block)
     file.write_text(pipe.replace("--workload reports", "--workload other"))
-    reader.assert_stops(block, "other")
+    reader.assert_stops(block, "other" if helm == "helm3" else "both")
 
 
 # ---- permissions ----
