@@ -1,9 +1,14 @@
 /* A deployment tool deletes a hook before it creates it again. If the hook is a service account, the tokens of the running Pods become
  * void, and the kubelet replaces them only after about 48 minutes. */
+#include <stdio.h>
 #include <string.h>
 
+#include "base/append.h"
+#include "base/command_text.h"
 #include "inject/internal.h"
 #include "inject/running.h"
+
+#define HELM_HOOK "helm.sh/hook"
 
 /* `phases` is a list with commas. */
 static bool has_phase(const char *phases, const char *wanted)
@@ -20,7 +25,7 @@ static bool has_phase(const char *phases, const char *wanted)
 /* `workload` shows which tool applies the updates. If it does not, the account may be meant for any of them. */
 static bool is_hook_of_updates(json_t *account, json_t *workload)
 {
-    const char *of_helm = tree_annotation(account, "helm.sh/hook"), *of_argo = tree_annotation(account, "argocd.argoproj.io/hook");
+    const char *of_helm = tree_annotation(account, HELM_HOOK), *of_argo = tree_annotation(account, "argocd.argoproj.io/hook");
     bool runs_in_install = has_phase(of_helm, "pre-install") || has_phase(of_helm, "post-install");
     bool runs_in_upgrade = has_phase(of_helm, "pre-upgrade") || has_phase(of_helm, "post-upgrade");
     bool runs_in_sync = has_phase(of_argo, "PreSync") || has_phase(of_argo, "Sync") || has_phase(of_argo, "PostSync");
@@ -35,17 +40,26 @@ static bool is_hook_of_updates(json_t *account, json_t *workload)
     return runs_in_upgrade || runs_in_sync;
 }
 
+/* Another account would be no remedy, since the update that brings it replaces the hook once more. */
 void inject_check_hooks(struct inject *j)
 {
     const struct inject_running *running = &j->request->running;
     const char *name = inject_account_of(j);
-    json_t *account = inject_find_nearby(j, "ServiceAccount", name);
-    if (!is_hook_of_updates(account ? account : running->account, running->workload ? running->workload : j->workload))
+    json_t *in_input = inject_find_nearby(j, "ServiceAccount", name), *account = in_input ? in_input : running->account;
+    json_t *workload = running->workload ? running->workload : j->workload;
+    if (!is_hook_of_updates(account, workload))
         return;
 
+    char remedy[MESSAGE_MAX] = "remove its hook annotations in Git";
+    if (!running_is_of_argo(workload) && tree_annotation(account, HELM_HOOK)[0]) { /* Helm refuses to adopt a former hook */
+        snprintf(remedy, sizeof remedy,
+                 "let the chart use the existing account, often by serviceAccount.create=false and serviceAccount.name, and run `kubectl%s",
+                 inject_cluster_options(j));
+        command_text_add(remedy, " annotate serviceaccount ", name);
+        append_text(remedy, sizeof remedy, " " HELM_HOOK "-`");
+    }
     bool is_check = j->request->cluster != NULL;
     inject_report(is_check ? j->refusals : j->warnings,
-                  "the service account %s is a hook, so each update replaces it, and no worker runs until the Pods restart: give the Pods "
-                  "an account with another name that is no hook",
-                  name);
+                  "the service account %s is a hook, so each update replaces it, and no worker runs until the Pods restart: %s", name,
+                  remedy);
 }

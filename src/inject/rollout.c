@@ -95,7 +95,7 @@ static void check_stateful_set(struct inject *j)
         inject_refuse(
             j,
             "%s has volumeClaimTemplates, so each leader would have other data: replace them by volumes that name a claim (the first Pod's "
-            "is %s-%s-0); the field is immutable, so run `kubectl delete %s --cascade=orphan` before you apply",
+            "is %s-%s-0); the field is immutable, so run `kubectl delete %s --cascade=orphan --interactive=false` before you apply",
             j->name, tree_text(claim, "metadata.name"), j->name, target_of(j, target));
     if (j->was_wrapped)
         return;

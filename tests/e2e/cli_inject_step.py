@@ -304,7 +304,7 @@ def test_names_stay_text():
 
     application = workload("StatefulSet")
     application["metadata"]["name"], application["spec"]["volumeClaimTemplates"] = ODD, [{}]
-    assert pasted(call([application]).stderr) == [["delete", "statefulset", ODD, "-n", "shop", "--cascade=orphan"]]
+    assert pasted(call([application]).stderr) == [["delete", "statefulset", ODD, "-n", "shop", "--cascade=orphan", "--interactive=false"]]
 
 
 def test_a_name_that_is_cut_leaves_no_quote_open():

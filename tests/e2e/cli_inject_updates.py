@@ -387,6 +387,12 @@ def test_the_check_fails_for_a_hook(here, is_in_input, is_converted):
     here.server.add(hook() if is_in_input else hook("pre-upgrade"))
     said = check(here, [one, hook("pre-upgrade")] if is_in_input else [one], status=1)
     assert [line.split()[0] for line in said.splitlines() if HOOK in line] == ["fail"]
+    assert f"`kubectl {OPTIONS} annotate serviceaccount app helm.sh/hook-`" in said
+
+
+def test_under_argo_the_remedy_keeps_the_account_in_git(here):
+    here.run(with_account("app", TOOLS["argo"]))
+    assert "remove its hook annotations in Git" in check(here, [with_account("app"), hook("pre-install")], status=1)
 
 
 def test_the_account_in_the_input_overrides_that_of_the_cluster(here):

@@ -234,8 +234,7 @@ def end_the_hook(user: User, release: Release) -> None:
     assert_check_fails(user, release, "--skip-tests")
     assert_check_fails(user, release, "--no-hooks")
     release.values["serviceAccount"].update(create=False, name=NAME)
-    assert_check_fails(user, release, "--skip-tests")
-    user.play_fence(f"kubectl annotate serviceaccount {NAME} helm.sh/hook-", None)
+    user.follow(assert_check_fails(user, release, "--skip-tests"), "annotate")
     done = check(user, release, "--no-hooks")
     ensure(done.returncode == 0, done.stdout)
 
