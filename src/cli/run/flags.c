@@ -57,8 +57,7 @@ const struct setting run_flags[FLAGS + 1] = {
                              .help = "with --revision: CMD is healthy once it has run and passed its probes for this long [5s]",
                              .traits = SETTING_HAS_NO_KEY | SETTING_IS_NEWER },
     [FLAG_UNREADY_IF_STRANDED] = { "unready-if-stranded", 0, NULL,
-                                   .help = "fail /readyz while CMD does not run and the last renewal is a lease old, but the lock or the "
-                                           "label of --label-pod still names this candidate",
+                                   .help = "fail /readyz on a former leader that the lock or its label still names",
                                    .traits = SETTING_IS_NEWER },
     [FLAG_CLEANUP] = { "cleanup", 0, "COMMAND",
                        .help = "shell command that runs after CMD and its descendants have ended or were killed, and before the lease is "

@@ -14,7 +14,7 @@ bool rollout_lacks_proof(const leasehold_group *g);
 bool rollout_allows_preemption(const leasehold_group *g);
 
 /* Returns true if the candidate has no revision, or a proven one. With `by_worker`, a leader with a revision is ready if its worker is.
- * A program of --warm-announces must also be prepared, and stranded.h has a further condition. Otherwise writes the reason. Any thread may
+ * A program of --warm-announces must also be prepared, and a stranded leader can be unready. Otherwise writes the reason. Any thread may
  * call it, with any group. */
 bool rollout_is_ready(leasehold_group *g, bool by_worker, char message[MESSAGE_MAX]);
 
