@@ -17,7 +17,7 @@ from programs import Program
 from run import ROOT
 
 INSTALLING = threading.Lock()
-FRAMEWORKS = ("apscheduler<4", "celery", "django", "eventlet", "fastapi", "flask-apscheduler", "gevent", "gunicorn", "pytest", "uvicorn")
+FRAMEWORKS = ("apscheduler<4", "asyncpg", "celery", "django", "eventlet", "fastapi", "flask-apscheduler", "gevent", "gunicorn", "pytest", "uvicorn")
 
 
 class Missing(Exception):

@@ -6,11 +6,13 @@ import pathlib
 import re
 import signal
 import subprocess
+import tempfile
 import textwrap
 
 from compilers import frameworks
 from e2e.bindings import LIBRARY
 from e2e.cli_world import BUILD, PATIENCE, World
+from interop.fencing import as_nobody
 from run import ROOT, fences_of
 from support.process import kill_at_one_blow, tree_of, wait_for
 
@@ -30,6 +32,40 @@ extension = flask_apscheduler.APScheduler(app=flask.Flask(__name__))
 @extension.task("interval", seconds=1, args=["a task"], kwargs={"end": "!\\n"})
 def task(name, end):
     print(name, "with token", token, end=end)
+"""
+IN_POOL = """
+        with concurrent.futures.ProcessPoolExecutor(1, multiprocessing.get_context("forkserver")) as pool:  # the default of Python 3.14
+            print("a report with token", pool.submit(int, term.token).result())
+"""
+# The work is cancelled during a query. The program prints how many rows the query has written when the server has ended it.
+ASYNCPG = """
+import asyncio, sys, asyncpg, leasehold
+QUERY = "INSERT INTO reports SELECT 1 FROM pg_advisory_xact_lock(1)"
+SERVER = {"host": sys.argv[1], "user": "leasehold", "database": "postgres"}
+
+async def main():
+    async def transaction(term):
+        kept.append(connection := await asyncpg.connect(**SERVER))
+        async with connection.transaction():
+            await connection.execute(QUERY)
+
+    async def pooled(term):
+        await pool.execute(QUERY)
+
+    kept, pool, other = [], await asyncpg.create_pool(**SERVER, min_size=1), await asyncpg.connect(**SERVER)
+    await other.execute("CREATE TABLE reports (id int)")
+    for work in (transaction, pooled):
+        await other.execute("SELECT pg_advisory_lock(1)")
+        async with leasehold.AsyncService() as service:
+            leading = asyncio.create_task(service.lead("reports", work))
+            while not await other.fetchval("SELECT count(*) FROM pg_locks WHERE NOT granted"):
+                await asyncio.sleep(0.01)
+            service.stop()
+            await leading
+        await other.execute("SELECT pg_advisory_unlock(1); SELECT pg_advisory_xact_lock(1)")
+        print(work.__name__, await other.fetchval("SELECT count(*) FROM reports"))
+
+asyncio.run(main())
 """
 Process = subprocess.Popen[bytes]
 
@@ -107,6 +143,34 @@ class APScheduler(Application):
         self.write("main.py", FLASK + re.sub(r".*add_job.*\n", copy, recipe("BackgroundScheduler")))
         self.whole_life("main.py")
         self.assertRegex(self.log("second"), r"a task with token \d+!")
+
+
+class ProcessPool(Application):
+    group = "reports"
+
+    def test_whole_life(self) -> None:
+        self.write("main.py", "import concurrent.futures, multiprocessing\n" + re.sub(r"\n +print.*\n", IN_POOL, recipe(SMALLEST)))
+        self.whole_life("main.py")
+
+
+class Asyncpg(Application):
+    def test_no_query_outlives_the_work(self) -> None:
+        programs = max(pathlib.Path("/usr/lib/postgresql").iterdir(), key=lambda path: int(path.name)) / "bin"
+        scratch = tempfile.TemporaryDirectory()
+        self.addCleanup(scratch.cleanup)
+        os.chmod(scratch.name, 0o777)
+        subprocess.run([programs / "initdb", "-U", "leasehold", "-A", "trust", "--no-sync", "--no-locale", "-D", "data"], cwd=scratch.name,
+                       preexec_fn=as_nobody, check=True, stdout=subprocess.DEVNULL)
+        with open(self.folder / "postgres.log", "w") as log:
+            server = self.spawn(programs / "postgres", "-F", "-D", "data", "-k", scratch.name, "--listen_addresses=", cwd=scratch.name,
+                                preexec_fn=as_nobody, stderr=log)
+        self.addCleanup(server.wait, PATIENCE)
+        self.addCleanup(server.send_signal, signal.SIGINT)
+        wait_for(lambda: "ready to accept connections" in self.log("postgres"), lambda: self.log("postgres"))
+
+        self.write("main.py", ASYNCPG)
+        self.assertEqual(self.start("main", "main.py", scratch.name).wait(PATIENCE), 0, self.log("main"))
+        self.assertEqual(re.findall(r"(?m)^\w+ \d+$", self.log("main")), ["transaction 0", "pooled 0"], self.log("main"))
 
 
 class Django(Application):

@@ -6,9 +6,10 @@
         while term.wait(60):  # False as soon as this process must stop working
             write_report(term.token)
 
-    with leasehold.Service() as service:
-        service.stop_on_signals()
-        service.lead("reports", write_reports)
+    if __name__ == "__main__":
+        with leasehold.Service() as service:
+            service.stop_on_signals()
+            service.lead("reports", write_reports)
 """
 from ._errors import ConfigError, Error, OptionError, StateError, UnsupportedError
 from ._group import Event, EventKind, Group, Term, TermEnded

@@ -42,7 +42,7 @@ def _readable(fd: int, seconds: float | None) -> bool:
 
 class BaseService:
     def __init__(self, **options: Unpack[Options]) -> None:
-        self._handle: Optional[int] = None
+        self._address: Optional[int] = None
         self._host = _host.current
         self._library: _native.Library = self._host._library
         library = self._library
@@ -67,11 +67,17 @@ class BaseService:
             error = _errors.error_of(code)
             library.service_unref(handle)
             raise error
-        self._handle = handle.value
         self._abandoned = weakref.finalize(self, _abandon, library, handle.value)
         self._abandoned.atexit = False
+        self._address = handle.value
         self._host._opened(self)
         _exit.watch(self)
+
+    @property
+    def _handle(self) -> Optional[int]:
+        """None: the service was freed. The garbage collector does that before it runs the `finally` of a coroutine that still uses the service."""
+        address = self._address
+        return address if address and self._abandoned.alive else None
 
     def campaign(self, name: str, **options: Unpack[GroupOptions]) -> Group:
         """Makes this process a candidate in the election of a group. Options override those of the service.
@@ -112,7 +118,9 @@ class BaseService:
 
     def stop_on_signals(self, *numbers: signal.Signals) -> None:
         """Calls stop() on these signals; without an argument, on SIGTERM and SIGINT (Ctrl-C). Only the main thread may call it. close() restores the
-        handlers that were there before. A forked child that gets such a signal handles it as if this had not been called."""
+        handlers that were there before. A forked child that gets such a signal handles it as if this had not been called.
+
+        A handler that is installed later replaces this one. If your framework does that, call stop() when it shuts down."""
         def stop(number: int) -> None:
             if self._stopping and number == signal.SIGINT:  # the user has pressed Ctrl-C again
                 log.warning(STILL_WAITING)
@@ -247,7 +255,7 @@ class BaseService:
         """Call it only after the last event: work may run until then, and needs the lease. If an interrupt ends close() early, the service stays open."""
         with self._lock:
             # Clear the handle before freeing it: a signal handler may call stop() in between.
-            handle, self._handle = self._handle, None
+            handle, self._address = self._handle, None
             self._abandoned.detach()
             self._library.service_unref(handle)
         for number, before in self._signals.items():

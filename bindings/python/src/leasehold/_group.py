@@ -5,7 +5,6 @@ import ctypes
 import dataclasses
 import datetime
 import enum
-import weakref
 from typing import TYPE_CHECKING, Optional, Union
 
 from . import _errors, _host, _native
@@ -44,6 +43,8 @@ class EventKind(enum.IntEnum):
 class TermEnded(Exception):
     """The term is over: another process may lead now."""
 
+    _election: Optional[tuple[int, str]] = None  # of the term whose check() has raised it; plain values, so that it can be pickled
+
 
 class Group:
     """One election, in which this process is a candidate or an observer. Any thread may call its methods, also after the service was closed."""
@@ -51,10 +52,9 @@ class Group:
     def __init__(self, service: BaseService, handle: int, name: str) -> None:
         self._service = service
         self._library = service._host._library
-        self._handle = handle
-        # Only the garbage collector drops the C reference, since another thread may be in is_leading() while the service is closed. At the
-        # exit of the process nothing is freed, for the same reason.
-        weakref.finalize(self, self._library.group_unref, handle).atexit = False
+        # It outlives the service, since another thread may be in is_leading() while the service is closed. None: see _abandon().
+        self._handle: Optional[_native.Handle] = _native.Handle(handle, self._library.group_unref)
+        self._kills_if_late = False
         self.name = name
         self.identity: str = self._library.group_identity(handle).decode()
 
@@ -71,7 +71,8 @@ class Group:
     def leader(self) -> str:
         """The identity of the leader; "": none is known."""
         identity = ctypes.create_string_buffer(256)
-        _errors.check(self._library.group_leader(self._handle, identity, len(identity)))
+        if handle := self._handle:
+            _errors.check(self._library.group_leader(handle, identity, len(identity)))
         return identity.value.decode()
 
     def term(self) -> Optional[Term]:
@@ -84,7 +85,8 @@ class Group:
     def work_stopped(self, term: int) -> None:
         """Reports that all work of this term has ended. The library releases the lock only after that. Only for a program that reads the
         events itself; lead() reports it for you."""
-        _errors.check(self._library.group_work_stopped(self._handle, term))
+        if handle := self._handle:
+            _errors.check(self._library.group_work_stopped(handle, term))
 
     def resign(self, campaign_again_after: Union[float, datetime.timedelta, None] = 0) -> None:
         """Gives up leadership, and campaigns again after this time (in seconds, or a timedelta); 0: after the retry period, None: never."""
@@ -92,15 +94,41 @@ class Group:
             campaign_again_after = campaign_again_after.total_seconds()
         if campaign_again_after is not None and campaign_again_after < 0:
             raise _errors.error_of(_errors.ARGUMENT, f"cannot campaign again {campaign_again_after} s from now: give 0 or more")
-        _errors.check(self._library.group_resign(self._handle, _native.FOREVER if campaign_again_after is None else round(campaign_again_after * 1e9)))
+        after_ns = _native.FOREVER if campaign_again_after is None else round(campaign_again_after * 1e9)
+        _errors.check(self._library.group_resign(self._open_handle(), after_ns))
 
     def close(self) -> None:
         """Leaves the election, and returns at once. The lock is released when the work has ended."""
-        _errors.check(self._library.group_close(self._handle))
+        if handle := self._handle:
+            _errors.check(self._library.group_close(handle))
 
     def kill_if_late(self) -> None:
         """Lets the kernel kill this process (SIGKILL) if the work of a term has not ended in time, for example because the process hangs."""
-        self._service.check(self._library.fence_guard(self._handle))
+        self._service.check(self._library.fence_guard(self._open_handle()))
+        self._kills_if_late = True
+
+    def _open_handle(self) -> _native.Handle:
+        if handle := self._handle:
+            return handle
+        raise _errors.error_of(_errors.STATE, f"group {self.name} has closed")
+
+    def _election(self) -> tuple[int, str]:
+        """Equal for all groups that a service opens with this name."""
+        return id(self._service), self.name
+
+    def _renewed_s(self) -> float:
+        """When the lease was last renewed, in seconds since 1970."""
+        record = _native.RecordStruct(size=ctypes.sizeof(_native.RecordStruct))
+        self._library.group_record(self._handle, ctypes.byref(record))
+        return float(record.renewed_us / 1e6)
+
+    def _abandon(self) -> None:
+        """Leaves the election without a release, so that the lease expires. No event follows."""
+        service = self._service
+        with service._lock:
+            for address in [address for address, group in service._groups.items() if group is self]:
+                del service._groups[address], service._terms[address]
+            self._handle = None  # the library ends a group when its last reference is dropped
 
 
 @dataclasses.dataclass(frozen=True)
@@ -119,8 +147,13 @@ class Term:
     def check(self) -> int:
         """Returns the fencing token, or raises TermEnded if the work must stop."""
         if not self.is_valid():
-            raise TermEnded(f"this process does not lead {self.group.name} any more")
+            raise self._end()
         return self.token
+
+    def _end(self) -> TermEnded:
+        error = TermEnded(f"this process does not lead {self.group.name} any more")
+        error._election = self.group._election()
+        return error
 
 
 @dataclasses.dataclass(frozen=True)

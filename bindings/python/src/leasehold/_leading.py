@@ -7,7 +7,7 @@ import os
 import sys
 import threading
 import traceback
-from typing import Iterable, Iterator, Union
+from typing import Iterable, Iterator, Optional, Union
 
 from ._base import BaseService, log
 from ._group import Event, EventKind, Group, Term, TermEnded
@@ -29,18 +29,23 @@ def _in_gunicorn_master() -> bool:
     return False
 
 
-def _only_ends_the_term(error: BaseException, outer: tuple[BaseException, ...] = ()) -> bool:
+def _is_stale(error: BaseException, term: Optional[Term]) -> bool:
+    """Whether the work of a valid term has checked an earlier term of its group. It would probably do so in each later term, too."""
+    return isinstance(error, TermEnded) and term is not None and error._election == term.group._election() and term.is_valid()
+
+
+def _only_ends_the_term(error: BaseException, term: Optional[Term], outer: tuple[BaseException, ...] = ()) -> bool:
     """Whether this is the TermEnded of Term.check(), perhaps wrapped by `raise ... from` or by a TaskGroup. __context__ does not count: a last
-    save that fails in a `finally` has it, too."""
+    save that fails in a `finally` has it, too. `term`: that of the work."""
     if isinstance(error, TermEnded):
-        return True
+        return not (outer and _is_stale(error, term))
     if any(error is seen for seen in outer):  # causes can form a circle
         return False
 
     inner = [error.__cause__] if error.__cause__ else []
     if isinstance(error, getattr(builtins, "BaseExceptionGroup", ())):  # since Python 3.11
         inner = list(getattr(error, "exceptions", ()))
-    return bool(inner) and all(_only_ends_the_term(each, (*outer, error)) for each in inner)
+    return bool(inner) and all(_only_ends_the_term(each, term, (*outer, error)) for each in inner)
 
 
 class Leading:
@@ -99,20 +104,26 @@ class Leading:
         elif event.kind in (EventKind.STARTED_LEADING, EventKind.STOP_WORK):  # lead() has failed before this work could begin
             event.group.work_stopped(event.term)
         elif event.kind == EventKind.CLOSED:
-            self.open.remove(event.group)
-            del self._service._leading[event.group]
-            if not self.open:
-                self.end()
+            self.left(event.group)
 
-    def failed(self, failure: BaseException) -> None:
+    def left(self, group: Group) -> None:
+        """The election of this group is over, and its work has ended."""
+        self.open.remove(group)
+        del self._service._leading[group]
+        if not self.open:
+            self.end()
+
+    def failed(self, failure: BaseException, term: Optional[Term] = None) -> None:
         """After an exception of the work, this process leaves all elections, and lead() raises it. It is also logged, since the program may
         never look at the result of the task or thread that runs lead()."""
-        if not _only_ends_the_term(failure):
+        if not _only_ends_the_term(failure, term):
             self._failures.append(failure)
             names = ", ".join(sorted(group.name for group in list(self.open)))
             self.close()
             log.error("the work has raised %r, so this process leaves the election of %s", failure, names,
                       exc_info=failure if isinstance(failure, Exception) else None)
+        elif _is_stale(failure, term):
+            log.warning("the work has ended, since it has checked an earlier term: use the Term that each call of the work gets", exc_info=failure)
 
     def ended(self, term: Term) -> None:
         """All work of a term has ended: the lock may be released. Any thread may call it."""

@@ -3,7 +3,6 @@ from __future__ import annotations
 
 import ctypes
 import dataclasses
-import weakref
 from typing import Optional
 
 from . import _errors, _native
@@ -36,8 +35,7 @@ class Roster:
 
     def __init__(self, library: _native.Library, handle: int) -> None:
         self._library = library
-        self._handle = handle
-        weakref.finalize(self, library.roster_unref, handle).atexit = False
+        self._handle = _native.Handle(handle, library.roster_unref)
 
     def __reduce__(self) -> tuple[type[str], tuple[str]]:
         return str, (repr(self),)  # as for Group
@@ -45,7 +43,7 @@ class Roster:
     def members(self) -> Optional[tuple[Member, ...]]:
         """The members that are known now, sorted by name; None: the server has not answered yet."""
         handle = ctypes.c_void_p()
-        if _errors.check(self._library.roster_members(self._handle, ctypes.byref(handle))) == 0:
+        if not self._handle or _errors.check(self._library.roster_members(self._handle, ctypes.byref(handle))) == 0:
             return None
         try:
             return read_members(self._library, handle.value)

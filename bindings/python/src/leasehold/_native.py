@@ -8,12 +8,38 @@ from __future__ import annotations
 
 import ctypes
 import pathlib
-from ctypes import POINTER, c_bool, c_char, c_char_p, c_int, c_size_t, c_uint32, c_uint64, c_void_p
-from typing import Any
+import weakref
+from ctypes import POINTER, c_bool, c_char, c_char_p, c_int, c_int64, c_size_t, c_uint32, c_uint64, c_void_p
+from typing import Any, Callable, Optional
 
 
 class TermStruct(ctypes.Structure):
     _fields_ = [("size", c_size_t), ("number", c_uint64), ("leading_until_ns", c_uint64), ("token", c_char * 64), ("lock_uid", c_char * 64)]
+
+
+class RecordStruct(ctypes.Structure):
+    """The first fields of struct leasehold_record."""
+    _fields_ = [("size", c_size_t), ("state", c_int), ("transitions", c_uint32), ("lease_duration_ns", c_uint64), ("acquired_us", c_int64),
+                ("renewed_us", c_int64)]
+
+
+class Handle:
+    """A C reference, which is dropped when no object and no running call has it any more. At the exit of the process nothing is dropped, since
+    another thread may still be in a call.
+
+    It is NULL after that: the garbage collector drops it before it runs the `finally` of a coroutine in the same garbage, which may still use it."""
+
+    def __init__(self, address: Optional[int], unref: Callable[[Optional[int]], object]) -> None:
+        self._as_parameter_ = pointer = c_void_p(address)
+
+        def drop() -> None:
+            pointer.value = None
+            unref(address)
+
+        weakref.finalize(self, drop).atexit = False
+
+    def __bool__(self) -> bool:
+        return bool(self._as_parameter_)
 
 
 # The types of the result and of the parameters. Without them ctypes would pass a pointer as an int of 32 bits.
@@ -45,6 +71,7 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {
     "group_is_leading": (c_bool, c_void_p),
     "group_leader": (c_int, c_void_p, c_char_p, c_size_t),
     "group_term": (c_int, c_void_p, POINTER(TermStruct)),
+    "group_record": (c_int, c_void_p, POINTER(RecordStruct)),
     "group_work_stopped": (c_int, c_void_p, c_uint64),
     "group_resign": (c_int, c_void_p, c_uint64),
     "fence_guard": (c_int, c_void_p),

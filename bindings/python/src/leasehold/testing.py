@@ -27,7 +27,6 @@ import functools
 import inspect
 import threading
 import time
-import weakref
 from ctypes import c_bool, c_char_p, c_int, c_uint64, c_void_p
 from types import TracebackType
 from typing import Any, Callable, Iterator, Optional, Union
@@ -74,8 +73,7 @@ class Cluster(_host.Host):
         self._before = _host.current
         handle = ctypes.c_void_p()
         _errors.check(self._library.service_open(ctypes.byref(handle), None))
-        self._own = handle.value  # a service that takes part in nothing
-        weakref.finalize(self, self._library.service_unref, self._own).atexit = False
+        self._own = _native.Handle(handle.value, self._library.service_unref)  # a service that takes part in nothing
 
     def __enter__(self) -> Cluster:
         self._before, _host.current = _host.current, self

@@ -1,0 +1,391 @@
+"""How the work of the Python package ends when its program ends, or in an outage. It needs the environment of python_package.py."""
+from __future__ import annotations
+
+import asyncio
+import builtins
+import concurrent.futures
+import contextlib
+import logging
+import pickle
+import signal
+import sys
+import threading
+import time
+import unittest
+
+import leasehold
+import pytest
+from e2e.python_package import PATIENCE_S
+from e2e.python_work import Rival
+from leasehold.testing import Cluster
+from support.process import wait_for
+
+# The first argument names the work. main() returns on SIGTERM, while the election runs in a task beside it.
+ENDS = """
+import asyncio, pathlib, signal, sys, threading, time, leasehold
+END = pathlib.Path(sys.argv[2])
+
+def say(words):
+    print(words, flush=True)
+
+async def clean_up():
+    say("cleans up")
+    while not END.exists():
+        await asyncio.sleep(0.01)
+    say("ended")
+
+async def saves(term):
+    try:
+        say("works")
+        await asyncio.sleep(1000)
+    finally:
+        await clean_up()
+
+async def gathers(term):
+    await asyncio.gather(saves(term))
+
+async def joins(term):
+    thread = threading.Thread(target=asyncio.run, args=(clean_up(),))
+    try:
+        say("works")
+        await asyncio.sleep(1000)
+    finally:
+        thread.start()
+        await asyncio.to_thread(thread.join)
+
+async def flushes(term):
+    try:
+        say("works")
+        await asyncio.sleep(1000)
+    finally:
+        while True:
+            say("writes")
+            await asyncio.sleep(0.05)
+
+async def election():
+    async with leasehold.AsyncService() as service:
+        await service.lead("reports", globals()[sys.argv[1]])
+
+async def main():
+    end = asyncio.Event()
+    asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, end.set)
+    task = asyncio.create_task(election())
+    await end.wait()
+"""
+RUN = ENDS + "asyncio.run(main())"
+STOPS_FIRST = ENDS + """
+async def main():
+    async with leasehold.AsyncService() as service:
+        service.stop_on_signals()
+        asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, service.stop)  # as a framework does
+        await service.lead("reports", saves)
+
+asyncio.run(main())
+"""
+CLOSED_LOOP = """
+import asyncio, gc, leasehold
+
+def serve():
+    async def election():
+        async with leasehold.AsyncService() as service:
+            roster = service.roster()
+
+            async def work(term):
+                loop.stop()
+                await asyncio.sleep(1000)
+
+            try:
+                await service.lead("reports", work)
+            finally:
+                print(roster.members(), service.group("reports").leader() == "", service.group("reports").is_leading())
+
+    loop = asyncio.new_event_loop()
+    loop.create_task(election())
+    loop.run_forever()
+    loop.close()
+
+serve()
+gc.collect()
+print("collected")
+"""
+
+
+class Ends(Rival):
+    def start(self, program, work):
+        process = self.run_program(program, work, self.folder / "end")
+        self.addCleanup((self.folder / "end").touch)
+        self.says("works")
+        return process, self.rival.campaign("reports")
+
+    def says(self, words):
+        wait_for(lambda: words in self.out.read_text(), lambda: f"`{words}`:\n{self.errors()}")
+
+    def errors(self):
+        return (self.folder / "err").read_text()
+
+    def check_clean_up(self, program, work):
+        process, rival = self.start(program, work)
+        process.terminate()
+        self.says("cleans up")
+        for _ in range(2):
+            before = self.lease("reports")
+            wait_for(lambda before=before: self.lease("reports") != before, "a renewal")
+        self.assertFalse(rival.is_leading(), "the rival leads during the clean-up")
+
+        (self.folder / "end").touch()
+        self.assertEqual(process.wait(PATIENCE_S), 0, self.errors())
+        self.assertEqual(self.out.read_text(), "works\ncleans up\nended\n")
+        wait_for(rival.is_leading, "the rival to lead")
+
+    @pytest.mark.timed(long_lease=True)
+    def test_main_returns(self):
+        self.check_clean_up(RUN, "saves")
+
+    @pytest.mark.timed(long_lease=True)
+    def test_main_returns_under_a_task_of_the_work(self):
+        self.check_clean_up(RUN, "gathers")
+
+    @pytest.mark.timed(long_lease=True)
+    def test_main_returns_and_the_work_joins_a_thread(self):
+        """The call waits in the queue of the executor until the term is over."""
+        slow_pool = """
+import concurrent.futures
+class Pool(concurrent.futures.ThreadPoolExecutor):
+    def __init__(self):
+        super().__init__(initializer=time.sleep, initargs=(0.5,))
+
+async def slow_main():
+    asyncio.get_running_loop().set_default_executor(Pool())
+    await main()
+
+asyncio.run(slow_main())
+"""
+        self.check_clean_up(ENDS + slow_pool, "joins")
+
+    def test_another_signal_handler_calls_stop(self):
+        self.check_clean_up(STOPS_FIRST, "saves")
+
+    @pytest.mark.timed
+    def test_a_clean_up_without_end(self):
+        process, rival = self.start(RUN, "flushes")
+        begin = time.monotonic()
+        process.terminate()
+        wait_for(rival.is_leading, "the rival to lead")
+        written = self.out.read_text()
+        self.assertGreater(time.monotonic() - begin, 12, "the lease has not expired")
+        self.assertEqual(process.wait(PATIENCE_S), 0, self.errors())
+        self.assertEqual(self.out.read_text(), written, "writes beside the next leader")
+        self.assertIn("still cleans up 10 s after", self.errors())
+        self.assertNotIn("Traceback", self.errors())
+
+    @pytest.mark.timed
+    def test_a_clean_up_in_an_outage(self):
+        self.environment["LEASEHOLD_USER_AGENT"] = "cut-off"
+        _, rival = self.start(RUN, "flushes")
+        self.fault(action="hang", user_agent="cut-off")
+        wait_for(rival.is_leading, "the rival to lead")
+        written = self.out.read_text()
+        before = self.lease("reports")
+        wait_for(lambda: self.lease("reports") != before, "a renewal")
+        self.assertIn("writes", written)
+        self.assertEqual(self.out.read_text(), written, "writes beside the next leader")
+
+    def test_a_second_interrupt(self):
+        """docs/python.md warns of it."""
+        process, rival = self.start(ENDS + "asyncio.run(election())", "saves")
+        process.send_signal(signal.SIGINT)
+        self.says("cleans up")
+        process.send_signal(signal.SIGINT)
+        self.assertNotEqual(process.wait(PATIENCE_S), 0)
+        self.assertNotIn("ended", self.out.read_text())
+        if hasattr(asyncio, "Runner"):  # before Python 3.11, the second one ends the event loop
+            wait_for(rival.is_leading, "the rival to lead")
+
+    def test_a_closed_event_loop(self):
+        self.environment["MALLOC_PERTURB_"] = "165"
+        self.assertEqual(self.run_program(CLOSED_LOOP).wait(PATIENCE_S), 0, self.errors())
+        self.assertEqual(self.out.read_text(), "None True False\ncollected\n")
+        self.assertNotIn("Exception ignored", self.errors())
+
+    def test_closing_releases_the_lock_of_a_campaign(self):
+        """So the program's own work must end within the block."""
+        with leasehold.Service(**self.options()) as service:
+            wait_for(service.campaign("reports").is_leading, "a term")
+            rival = self.rival.campaign("reports")
+            self.assertFalse(rival.is_leading())
+        wait_for(rival.is_leading, "the rival to lead")
+
+
+class Simulated(unittest.TestCase):
+    """In virtual time, with the default lease of 15 s."""
+
+    def setUp(self):
+        logging.getLogger("leasehold").setLevel(logging.CRITICAL)
+        self.cluster = Cluster().__enter__()
+        self.addCleanup(self.cluster.__exit__, None, None, None)
+
+    def lead(self, work, groups="reports"):
+        async def main():
+            async with leasehold.AsyncService() as service:
+                await asyncio.wait_for(service.lead(groups, work), 300)
+
+        asyncio.run(main())
+
+    def return_from_main(self, clean_up, groups=("reports",), **options):
+        """Returns for each group how long its clean-up ran, and whether its lock was released."""
+        begun, seconds = [], {}
+
+        async def work(term):
+            try:
+                begun.append(term)
+                await asyncio.sleep(1000)
+            finally:
+                begin = self.cluster.time()
+                with contextlib.suppress(asyncio.CancelledError):
+                    await clean_up(term)
+                seconds[term.group.name] = self.cluster.time() - begin
+
+        async def election():
+            async with leasehold.AsyncService() as service:
+                await service.lead(groups, work, **options)
+
+        async def main():
+            self.election = asyncio.create_task(election())
+            while len(begun) < len(groups):
+                await asyncio.sleep(0.1)
+
+        with leasehold.Service() as observer:
+            observed = {name: observer.observe(name) for name in groups}
+            asyncio.run(main())
+            self.cluster.advance(0.1)
+            return [(seconds[name], not observed[name].leader()) for name in groups]
+
+    def test_each_group_has_its_own_limit(self):
+        lengths = {"short": 9, "long": 15, "endless": 1000}
+        short, long, endless = self.return_from_main(lambda term: asyncio.sleep(lengths[term.group.name]), list(lengths))
+        self.assertEqual((round(short[0]), short[1]), (9, True))
+        self.assertEqual(round(long[0]), 15)
+        self.assertTrue(20 < endless[0] < 25, endless)
+        self.assertFalse(endless[1])
+
+    def test_a_thread_keeps_the_lease(self):
+        async def clean_up(term):
+            call = concurrent.futures.ThreadPoolExecutor().submit(may_end.wait, PATIENCE_S)
+            await asyncio.sleep(15)
+            may_end.set()
+            await asyncio.wrap_future(call)
+
+        may_end = threading.Event()
+        [(_, released)] = self.return_from_main(clean_up)
+        self.assertTrue(released)
+
+    def test_kill_if_late_keeps_the_lease(self):
+        self.assertTrue(self.return_from_main(lambda term: asyncio.sleep(15), kill_if_late=True)[0][1])
+
+    def test_an_interrupted_clean_up_is_no_reason_to_release(self):
+        [(seconds, released)] = self.return_from_main(lambda term: asyncio.sleep(1000), kill_if_late=True)
+        self.assertLess(seconds, 25)
+        self.assertFalse(released)
+
+    def test_the_work_cancels_itself_as_lead_is_cancelled(self):
+        """As asyncio.timeout(), TaskGroup and anyio do. The work continues after that, so it needs another cancellation."""
+        async def work(term):
+            leading.cancel()
+            asyncio.current_task().cancel()
+            with contextlib.suppress(asyncio.CancelledError):
+                await asyncio.sleep(1000)
+            await asyncio.sleep(1000)
+
+        async def main():
+            nonlocal leading
+            async with leasehold.AsyncService() as service:
+                leading = asyncio.create_task(service.lead("reports", work))
+                self.assertTrue((await asyncio.wait([leading], timeout=5))[0])
+
+        leading = None
+        asyncio.run(main())
+
+    def test_the_deadline_does_not_reach_the_next_term(self):
+        async def work(term):
+            if term.number == 1:
+                self.cluster.cut()
+                try:
+                    await asyncio.sleep(1000)
+                finally:
+                    self.cluster.cut(False)
+            await asyncio.sleep(30)
+            finished.append(term.number)
+            self.cluster.stop()
+
+        finished = []
+        self.lead(work)
+        self.assertEqual(finished, [2])
+
+    def test_no_warning_of_tasks_that_have_ended(self):
+        async def work(term):
+            tasks.extend(asyncio.create_task(asyncio.sleep(1)) for _ in range(3))
+            await asyncio.gather(*tasks)
+            self.cluster.stop()
+            await asyncio.sleep(len(tasks))
+
+        tasks = []
+        with self.assertLogs("leasehold") as logs:
+            self.lead(work)
+        self.assertNotIn("left behind", str(logs.output))
+
+    def check_first_term(self, wrap, groups="reports"):
+        """The second term of `reports` checks the first term of the last group. The third one stops the service."""
+        def step(term):
+            first.setdefault(term.group.name, term)
+            if (term.group.name, term.number) == ("reports", 2):
+                try:
+                    first[groups.split()[-1]].check()
+                except leasehold.TermEnded as error:
+                    wrap(pickle.loads(pickle.dumps(error)))
+            if (term.group.name, term.number) == ("reports", 3):
+                self.cluster.stop()
+
+        async def work(term):
+            step(term)
+
+        first = {}
+        self.lead(work, groups.split())
+
+    @staticmethod
+    def cause(error):
+        raise RuntimeError("cannot save") from error
+
+    def test_a_wrapped_end_of_an_earlier_term(self):
+        def group(error):
+            raise builtins.ExceptionGroup("cannot save", [error])
+
+        for wrap in [self.cause] + [group] * (sys.version_info >= (3, 11)):
+            with self.subTest(wrap.__name__), self.assertRaisesRegex(Exception, "cannot save"):
+                self.check_first_term(wrap)
+
+    def test_a_wrapped_end_of_another_group(self):
+        with self.assertLogs("leasehold") as logs:
+            self.check_first_term(self.cause, "reports mails")
+        self.assertIn("leads reports: term 3", str(logs.output))
+
+    def test_a_bare_end_of_an_earlier_term(self):
+        def bare(error):
+            raise error
+
+        with self.assertLogs("leasehold", "WARNING") as logs:
+            self.check_first_term(bare)
+        self.assertIn("checked an earlier term", logs.output[0])
+
+    def test_a_thread_checks_an_earlier_term(self):
+        def work(term):
+            terms.append(term)
+            if len(terms) == 3:
+                service.stop()
+            try:
+                terms[0].check()
+            except leasehold.TermEnded as error:
+                self.cause(error)
+
+        terms = []
+        with self.assertRaisesRegex(RuntimeError, "cannot save"), leasehold.Service() as service, self.cluster.running(lambda: service.lead("reports", work)):
+            self.cluster.wait_until(lambda: len(terms) > 1 and not service.group("reports"))
