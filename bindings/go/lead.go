@@ -4,9 +4,6 @@ package leasehold
 
 import (
 	"context"
-	"errors"
-	"slices"
-	"strings"
 	"time"
 )
 
@@ -14,7 +11,8 @@ import (
 // returns an error, Lead returns this error. The lock is always released by then. Several goroutines may call Lead for different groups.
 //
 // Once the context of work is done, errors that only report this count as nil: that of the context and its cause, of a command that SIGKILL,
-// SIGTERM or SIGINT has ended, as with exec.CommandContext, and of a closed connection or HTTP server. You may wrap them with %w or %v.
+// SIGTERM or SIGINT has ended, as with exec.CommandContext, and of a closed connection or HTTP server. You may wrap them with %w or %v. With %v,
+// a cause of your own must be the last clause, as in "fetch: shutdown". An error of errors.Join counts as nil only if all its parts do.
 //
 // The context of work is cancelled when work must stop, early enough that another process cannot lead before. The option "stop-timeout" says how
 // much time work needs to return, and Term.TimeLeft how much is left. If work returns nil earlier, the lock is released, and this process campaigns
@@ -97,23 +95,6 @@ func (c *workContext) look() {
 	if !c.group.isLeading() { // no other term begins before this work has ended
 		c.cancel(ErrTermEnded)
 	}
-}
-
-// Texts of the errors of work that was ended on purpose. Many libraries, such as gRPC, keep only the text of a cause.
-var cancellations = []string{
-	"signal: killed", "signal: terminated", "signal: interrupt", // os/exec
-	"exit status 137", "exit status 143", "exit status 130", // the same, as a shell or a JVM reports them
-	"use of closed network connection", "http: Server closed",
-}
-
-// isCancellation reports whether err only says that the work has ended because ctx is done.
-func isCancellation(ctx context.Context, err error) bool {
-	if err == nil || ctx.Err() == nil {
-		return false
-	}
-	names := func(text string) bool { return strings.Contains(err.Error(), text) }
-	reports := func(end error) bool { return errors.Is(err, end) || names(end.Error()) }
-	return reports(ctx.Err()) || reports(context.Cause(ctx)) || slices.ContainsFunc(cancellations, names)
 }
 
 // start runs work in a goroutine, and sends its error when it has ended.
