@@ -54,7 +54,7 @@ func (t Term) Valid() bool {
 }
 
 // TimeLeft returns how long the work may run if no renewal follows. Once the work must stop, it is the time that is left to end it, for example
-// with a last save: about the option "stop-timeout" in an outage, and in a handover nearly the rest of the lease. Later renewals do not add to that.
+// with a last save: about the option "stop-timeout" in an outage, and in a handover nearly the rest of the lease. Each renewal adds to that.
 // It is 0 if another process may lead already, after the term, and for the zero Term.
 //
 // Valid turns false a moment before the event StopWork brings this time. TimeLeft waits for it then, and returns 0 if OnEvent delays it for a second.
@@ -92,8 +92,9 @@ func (g *Group) timeLeft(number uint64) (left time.Duration, known bool) {
 
 // noteStop keeps what an event says about the end of the work. The caller holds the mutex.
 func (g *Group) noteStop(event Event) {
+	hasTimeToStop := g.stop.term == event.Term && g.stop.byNs != 0
 	switch {
-	case event.Kind == StopWork && !event.MustKill:
+	case event.Kind == StopWork && !event.MustKill, event.Kind == Extended && hasTimeToStop:
 		g.stop = stop{event.Term, event.StopByNs}
 	case event.Kind == StopWork || event.Kind == StoppedLeading:
 		g.stop = stop{event.Term, 0}
@@ -101,7 +102,8 @@ func (g *Group) noteStop(event Event) {
 }
 
 // Campaign makes this process a candidate, without a function for the work. Check Group.Term before each step of the work. Unless the option
-// "confirm-stop" is "no", end the work at the event StopWork, and then call Group.WorkStopped.
+// "confirm-stop" is "no", end the work at the event StopWork, and then call Group.WorkStopped. End the work before Service.Close, too: Close
+// releases the lock even while this work runs.
 func (s *Service) Campaign(name string) (*Group, error) {
 	return s.openGroup(name, C.LEASEHOLD_CANDIDATE, nil)
 }

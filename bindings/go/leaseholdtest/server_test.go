@@ -163,6 +163,33 @@ func TestErrorsAtAHandover(t *testing.T) {
 	}
 }
 
+// Stop keeps the lock for work that runs without Lead. Close does not, so that work must end first.
+func TestCloseAfterWorkOfCampaign(t *testing.T) {
+	server := leaseholdtest.NewServer(t)
+	service := server.Open(leasehold.Config{Identity: "first"})
+	group, err := service.Campaign("reports")
+	if err != nil {
+		t.Fatal(err)
+	}
+	server.MakeLeader(group)
+	next, err := server.Open(leasehold.Config{Identity: "next"}).Campaign("reports")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	_ = service.Stop()
+	server.Advance(time.Minute) // the last step of the work
+	if leader := next.Leader(); leader != "first" {
+		t.Errorf("%q leads during the work", leader)
+	}
+
+	service.Close() // without WorkStopped
+	server.Advance(5 * time.Second)
+	if _, leads := next.Term(); !leads {
+		t.Error("Close has not released the lock")
+	}
+}
+
 func TestGroupOutsideOfLead(t *testing.T) {
 	group := leaseholdtest.NewServer(t).Open(leasehold.Config{}).Group("reports")
 	if _, leads := group.Term(); leads || group.Leader() != "" {

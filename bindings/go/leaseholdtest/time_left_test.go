@@ -2,6 +2,8 @@ package leaseholdtest_test
 
 import (
 	"context"
+	"log/slog"
+	"strings"
 	"testing"
 	"time"
 
@@ -28,6 +30,81 @@ func assertLeft(t *testing.T, term leasehold.Term, least, most time.Duration) {
 	}
 }
 
+// eventually waits for an effect of the events, which another goroutine reads.
+func eventually(t *testing.T, what string, condition func() bool) {
+	t.Helper()
+	for end := time.Now().Add(time.Minute); !condition(); time.Sleep(time.Millisecond) {
+		if time.Now().After(end) {
+			t.Errorf("waited a minute for %s", what)
+			return
+		}
+	}
+}
+
+// outlastTheLease plays a handover with a step that is longer than the lease duration.
+func outlastTheLease(t *testing.T, server *leaseholdtest.Server, term leasehold.Term) {
+	t.Helper()
+	_ = term.Group.Resign(0)
+	server.Advance(time.Minute)
+	eventually(t, "the time of the last renewal", func() bool { return term.TimeLeft() >= 10*time.Second })
+	assertLeft(t, term, 10*time.Second, 15*time.Second)
+}
+
+func TestTimeLeftFollowsTheRenewalsOfAHandover(t *testing.T) {
+	for _, lose := range []func(*leaseholdtest.Server, leasehold.Term){
+		func(server *leaseholdtest.Server, term leasehold.Term) { server.LetLead(term.Group, "another-process") },
+		func(server *leaseholdtest.Server, _ leasehold.Term) {
+			server.Hang(true)
+			server.Advance(15 * time.Second)
+		},
+	} {
+		server := leaseholdtest.NewServer(t)
+		inOneTerm(t, server, leasehold.Config{}, func(_ context.Context, term leasehold.Term) {
+			outlastTheLease(t, server, term)
+			lose(server, term)
+			eventually(t, "the end of the time", func() bool { return term.TimeLeft() == 0 })
+		})
+	}
+}
+
+func TestTimeLeftFollowsRenewalsWithoutLead(t *testing.T) {
+	server := leaseholdtest.NewServer(t)
+	group, err := server.Open(leasehold.Config{}).Campaign("reports")
+	if err != nil {
+		t.Fatal(err)
+	}
+	server.MakeLeader(group)
+	term, _ := group.Term()
+	outlastTheLease(t, server, term)
+}
+
+func TestRenewalsAreReportedOnlyOnRequest(t *testing.T) {
+	for value, wanted := range map[string]bool{"": false, "no": false, "false": false, "off": false, "0": false, "yes": true, "true": true, "on": true, "1": true} {
+		var lines, events buffer
+		config := leasehold.Config{
+			Logger:  slog.New(slog.NewTextHandler(&lines, &slog.HandlerOptions{Level: slog.LevelDebug})),
+			OnEvent: func(e leasehold.Event) { _, _ = events.Write([]byte(e.Name + " ")) },
+		}
+		if value != "" {
+			config.Options = map[string]string{"extended-events": value}
+		}
+		server := leaseholdtest.NewServer(t)
+		inOneTerm(t, server, config, func(_ context.Context, term leasehold.Term) {
+			server.Advance(time.Minute)
+			if wanted {
+				eventually(t, "a renewal", func() bool { return strings.Contains(events.String(), "extended") })
+				assertLeft(t, term, time.Second, 10*time.Second) // renew-deadline, since the work need not stop yet
+			}
+			_ = term.Group.Resign(0)
+			eventually(t, "the events of the term", func() bool { return strings.Contains(events.String(), "stop_work") })
+		})
+		eventually(t, "the log", func() bool { return strings.Contains(lines.String(), "event=stop_work") })
+		if strings.Contains(events.String(), "extended") != wanted || strings.Contains(lines.String(), "event=extended") != wanted {
+			t.Errorf("extended-events=%q: OnEvent gets %s, and the log is\n%s", value, events.String(), lines.String())
+		}
+	}
+}
+
 func TestTimeLeftInAnOutage(t *testing.T) {
 	server := leaseholdtest.NewServer(t)
 	inOneTerm(t, server, leasehold.Config{}, func(_ context.Context, term leasehold.Term) {
@@ -50,10 +127,7 @@ func TestTimeLeftInAHandoverUntilTheLockIsLost(t *testing.T) {
 		assertLeft(t, term, 10*time.Second, 15*time.Second)
 
 		server.LetLead(term.Group, "another-process")
-		for end := time.Now().Add(time.Minute); term.TimeLeft() > 0 && time.Now().Before(end); {
-			time.Sleep(time.Millisecond)
-		}
-		assertLeft(t, term, 0, 0)
+		eventually(t, "the end of the time", func() bool { return term.TimeLeft() == 0 })
 	})
 }
 
