@@ -46,6 +46,9 @@ impl Group {
     /// last one was dropped, so end them at [`Term::stopping()`]. Work that blocks the thread for seconds belongs into
     /// `tokio::task::spawn_blocking()`, with [`Term::hold()`].
     ///
+    /// A child process of `tokio::process` and a write of `tokio::fs` continue after the lock is released. Set `kill_on_drop(true)` on the
+    /// command, and write with `std::fs` in [`Term::hold()`].
+    ///
     /// ```no_run
     /// # async fn report(token: u64) {}
     /// # async fn example() -> Result<(), leasehold::Error> {

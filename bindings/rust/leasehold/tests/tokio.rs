@@ -3,6 +3,8 @@
 mod dev;
 
 use std::future::pending;
+use std::io::{Read, Write};
+use std::os::{fd::OwnedFd, unix::net::UnixStream};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,6 +13,8 @@ use dev::{until, Dev, PATIENCE};
 use leasehold::{EventKind, Term};
 use tokio::time::{sleep, timeout};
 use tokio_stream::StreamExt;
+
+const MORE_THAN_A_PIPE_TAKES: usize = 2 << 20;
 
 /// Counts the futures of the work that exist.
 struct Running(Arc<AtomicUsize>);
@@ -159,6 +163,72 @@ async fn a_thread_of_cancelled_work_holds_the_lock() {
     may_end.store(true, Ordering::SeqCst);
     assert!(standby.next_term().await.is_some());
     leads.abort();
+}
+
+/// Whether the command `cat` returns a byte.
+fn echoes(mut cat: &UnixStream) -> bool {
+    cat.write_all(b"x").and_then(|()| cat.read_exact(&mut [0])).is_ok()
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn a_child_of_cancelled_work_ends_only_with_kill_on_drop() {
+    for kills in [true, false] {
+        let dev = Dev::start("child");
+        let (a, b) = (dev.open("a"), dev.open("b"));
+        let group = a.campaign("reports").unwrap();
+        let (cat, its_end) = UnixStream::pair().unwrap();
+        let mut its_end = Some(OwnedFd::from(its_end));
+        let leads = tokio::spawn(group.clone().lead(move |_term| {
+            let socket = its_end.take().expect("only one term");
+            let mut command = tokio::process::Command::new("cat");
+            command.stdin(socket.try_clone().unwrap()).stdout(socket).kill_on_drop(kills).status()
+        }));
+        assert!(echoes(&cat));
+
+        let standby = b.campaign("reports").unwrap();
+        group.resign(PATIENCE).unwrap();
+        let _next = standby.next_term().await.unwrap();
+        assert_eq!(echoes(&cat), !kills, "whether the child works beside the next leader");
+        leads.abort();
+    }
+}
+
+#[tokio::test]
+async fn a_write_of_cancelled_work_holds_the_lock_only_with_hold() {
+    for holds in [true, false] {
+        let dev = Dev::start("write");
+        let (a, b) = (dev.open("a"), dev.open("b"));
+        let group = a.campaign("reports").unwrap();
+        let fifo = dev.kubeconfig().with_file_name("fifo");
+        assert!(std::process::Command::new("mkfifo").arg(&fifo).status().unwrap().success());
+        let (path, running) = (fifo.clone(), Arc::new(AtomicUsize::new(0)));
+        let counted = running.clone();
+        let leads = tokio::spawn(group.clone().lead(move |term| {
+            let (path, running) = (path.clone(), Running::new(&counted));
+            let report = vec![0; MORE_THAN_A_PIPE_TAKES];
+            async move {
+                let _running = running;
+                match holds {
+                    true => tokio::task::spawn_blocking(term.hold(|| std::fs::write(path, report))).await.unwrap(),
+                    false => Some(tokio::fs::write(path, report).await),
+                }
+            }
+        }));
+        let mut reader = tokio::fs::File::open(fifo).await.unwrap().into_std().await; // waits until the write has begun
+
+        let standby = b.campaign("reports").unwrap();
+        group.resign(PATIENCE).unwrap();
+        until_async(|| running.load(Ordering::SeqCst) == 0).await;
+        if holds {
+            sleep(Duration::from_millis(500)).await; // time for a release that must not come
+            assert_eq!(dev.holder("reports").as_deref(), Some("a"));
+        } else {
+            until_async(|| standby.is_leading()).await;
+        }
+        assert_eq!(reader.read_to_end(&mut Vec::new()).unwrap(), MORE_THAN_A_PIPE_TAKES);
+        assert!(standby.next_term().await.is_some());
+        leads.abort();
+    }
 }
 
 async fn until_async(condition: impl Fn() -> bool) {
