@@ -289,6 +289,13 @@ def test_an_account_that_only_reads_gets_a_warning(here, is_answered):
     assert [warning.startswith(NO_ROLE) for warning in warnings(said)] == [True]
 
 
+def test_a_failed_review_gives_no_step(here):
+    here.run(WEB)
+    here.server.reject(403, "GET", "roles")
+    here.server.reject(500, "POST", "")
+    assert NO_ROLE in refusal(here, [WEB], GOAL)
+
+
 def test_a_new_or_converted_workload_needs_no_permission_for_the_role(here):
     here.server.reject(403, "GET", "roles")
     assert warnings(step(here, [WEB], GOAL, "-n", "shop")[1]) == []

@@ -59,6 +59,7 @@ static bool read_services(const struct cluster_client *c, const struct inject *i
 
 /* ---- permissions ---- */
 
+/* A proxy that allows only reads rejects the question. After any other failure, assume that the user may. */
 static bool may_patch(const struct cluster_client *c, const struct inject *input)
 {
     struct cluster_answer answer;
@@ -71,7 +72,7 @@ static bool may_patch(const struct cluster_client *c, const struct inject *input
     target.is_global = true;
 
     json_t *review = cluster_request(c, "POST", target, question, &answer);
-    bool is_allowed = tree_is_true(review, "status.allowed");
+    bool is_allowed = review ? tree_is_true(review, "status.allowed") : answer.status / 100 != 4;
     json_decref(review);
     json_decref(question);
     return is_allowed;
