@@ -1,9 +1,25 @@
 """No update by `inject --live` takes the worker away in silence. tests/interop/orders.py plays such updates with the real controllers."""
-import datetime
 import json
+import time
 
 import pytest
-from e2e.live_world import IMAGE, LABELS, OPTIONS, SERVICE, WEB, check, command_of, of_kind, open_namespace, pod_of, refusal, step, thing, without_uids, workload
+from e2e.live_world import (
+    IMAGE,
+    LABELS,
+    OPTIONS,
+    SERVICE,
+    WEB,
+    check,
+    command_of,
+    of_kind,
+    open_namespace,
+    pod_of,
+    refusal,
+    step,
+    thing,
+    without_uids,
+    workload,
+)
 from support.namespace_server import kubeconfig_of
 
 GOAL = "--replicas=3"
@@ -182,7 +198,7 @@ def test_an_unconverted_neighbour_and_a_namesake_elsewhere_are_no_obstacle(here)
 
 
 def in_minutes(minutes):
-    return (datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(minutes=minutes)).strftime("%Y-%m-%dT%H:%M:%SZ")
+    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 60 * minutes))
 
 
 def leftover(one, phase="Running", grace_minutes=None):
