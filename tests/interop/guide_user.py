@@ -151,15 +151,15 @@ class User:
             return self.type(command.replace("--cascade", f"-n {namespace} --cascade").replace("&&", joint))
 
     def follow_remedy(self, refusal: str) -> bool:
-        """Runs the deletion that the message offers. Returns false if there is none."""
-        if not (found := re.search(r"`(kubectl [^`]* delete [^`]*)`", refusal)):
+        """Runs the deletion or scaling that the message offers. Returns true after a deletion."""
+        if not (found := re.search(r"`(kubectl [^`]* (delete|scale) [^`]*)`", refusal)):
             return False
         command = found[1]
         if pod := re.search(r"but Pod (\S+) matches", refusal):
             command = command.replace("KIND/NAME", self.top_owner("Pod", pod[1]))
         with self.kubelet.ending_pods(self.namespace):
             self.must(self.type(command))
-        return True
+        return found[2] == "delete"
 
     # ---- the namespace ----
 
