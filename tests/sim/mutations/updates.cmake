@@ -1,0 +1,9 @@
+# An update that leaves no worker, or starts a second one.
+cli_mutation(update_unbinds_old_pods inject_updates old_account_keeps_the_role)
+cli_mutation(update_binds_unconverted_pods inject_updates no_other_pod_gets_the_role)
+cli_mutation(update_drops_the_label inject_updates label_stays_if_services)
+cli_mutation(update_undoes_a_neighbour inject_updates second_workload_names_the_first)
+cli_mutation(update_waits_for_a_lost_pod inject_updates beside_a_pod_on_a_lost_node)
+cli_mutation(update_freezes_a_rollout inject_updates controller_has_not_seen)
+cli_mutation(update_lacks_the_role inject_updates only_the_role_would_be_denied)
+cli_mutation(update_replaces_the_account inject_updates under_argo_the_remedy)
