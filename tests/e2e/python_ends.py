@@ -270,10 +270,10 @@ class Simulated(unittest.TestCase):
 
     def test_a_thread_keeps_the_lease(self):
         async def clean_up(term):
-            call = concurrent.futures.ThreadPoolExecutor().submit(may_end.wait, PATIENCE_S)
-            await asyncio.sleep(15)
-            may_end.set()
-            await asyncio.wrap_future(call)
+            with concurrent.futures.ThreadPoolExecutor() as pool:  # its end blocks, so the virtual clock cannot outrun the thread
+                pool.submit(may_end.wait, PATIENCE_S)
+                await asyncio.sleep(15)
+                may_end.set()
 
         may_end = threading.Event()
         [(_, released)] = self.return_from_main(clean_up)
