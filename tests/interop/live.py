@@ -573,6 +573,7 @@ def test_a_stateful_set_that_is_larger_than_in_the_input(here):
 
 def test_replicas_that_the_input_leaves_to_the_cluster_are_the_goal(here):
     here.add({**WEB, "spec": {**WEB["spec"], "replicas": 2}}, service())
+    here.set_status(WEB, observedGeneration=1, replicas=2, updatedReplicas=2)  # during a rollout, the first step keeps them, too
     finding = "standbys: Service front would also send requests to standbys"
     result = here.check([WEB])
     assert result.status == 1 and f"fail  {finding}" in result.text, result.text
