@@ -321,6 +321,18 @@ static int healthy_workers(void)
     return count;
 }
 
+/* A copy that was terminated during the faults is no standby, and may give up a release that they have delayed. */
+static void await_terminations(int64_t limit_ms)
+{
+    struct stage *s = &life.stage;
+    for (const struct copy *c = s->copies; c < s->copies + COPIES; c++)
+        while (c->runs && c->keeper.asked) {
+            step();
+            bool terminated_copy_exits = s->now_ms <= limit_ms;
+            STAGE_EXPECT(s, terminated_copy_exits);
+        }
+}
+
 /* The same workers must then work for CALM_MS. */
 static void await_workers(int64_t limit_ms)
 {
@@ -414,6 +426,7 @@ static void live(unsigned seed)
         change_fault(i, false);
 
     int64_t limit_ms = FAULTS_MS + RECOVERY_MS + (life.has_long_lease ? 50 * S : 0);
+    await_terminations(limit_ms);
     if (life.is_job) {
         await_job(limit_ms);
     } else {
