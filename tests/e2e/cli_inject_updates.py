@@ -54,7 +54,7 @@ def accounts(objects):
 def test_the_old_account_keeps_the_role_until_its_pods_have_ended(here):
     here.run_converted(with_account("old"), GOAL)
     output, said = step(here, [with_account("new")], GOAL)
-    assert (bound(output), accounts(output)) == (["new", "old"], [])
+    assert (bound(output), accounts(output)) == (["new", "old"], []), "the old Pods lose the Role"
     (warning,) = warnings(said)
     assert warning.startswith("the service account old keeps the Role web-leasehold")
     assert warning.endswith("until the rollout has ended, and then run inject --live again, which withdraws its permissions")
@@ -84,7 +84,7 @@ def test_no_other_pod_gets_the_role(here):
     here.server.add({**converted, "metadata": {"name": "stranger", "labels": LABELS}},
                     {**converted, "metadata": {**converted["metadata"], "name": "web-abc-gone", "deletionTimestamp": in_minutes(10)},
                      "status": {"phase": "Failed"}})
-    assert bound(step(here, [with_account("new")], GOAL)[0]) == ["new"]
+    assert bound(step(here, [with_account("new")], GOAL)[0]) == ["new"], "a Pod that needs no lock gets the Role"
 
 
 # ---- the label ----
@@ -170,9 +170,8 @@ UNDONE = "Deployment web is converted in the cluster, but not in this output"
 def test_converting_a_second_workload_names_the_first(here):
     here.run_converted(WEB, GOAL)
     here.server.add(MAILER)
-    (warning,) = warnings(step(here, [WEB, MAILER], "--workload=mailer")[1])
-    assert warning.startswith(UNDONE)
-    assert "in one pipe" in warning
+    found = warnings(step(here, [WEB, MAILER], "--workload=mailer")[1])
+    assert [warning.startswith(UNDONE) and "in one pipe" in warning for warning in found] == [True], found
     said = check(here, [WEB, MAILER], "--workload=mailer", status=1)
     assert f"fail  conversion: {UNDONE}" in said
     assert "in one pipe" in said
@@ -272,7 +271,7 @@ def test_during_a_rollout_the_first_step_keeps_the_replicas(here, wanted):
 
 
 def test_a_rollout_that_the_controller_has_not_seen_counts(here):
-    assert replicas_after_first_step(here, {"replicas": 3, "updatedReplicas": 3, "observedGeneration": 1}, 1, generation=2)[0] == 3
+    assert replicas_after_first_step(here, {"replicas": 3, "updatedReplicas": 3, "observedGeneration": 1}, 1, generation=2)[0] == 3, "the rollout would freeze"
 
 
 def test_after_a_rollout_the_first_step_lowers_the_replicas(here):

@@ -89,7 +89,7 @@ def step(here, inputs, *options):
 
 def refusal(here, inputs, *options):
     done = here.live("inject", inputs, *options)
-    assert (done.returncode, done.stdout) == (1, "")
+    assert (done.returncode, done.stdout) == (1, ""), "inject has not refused"
     return done.stderr
 
 
