@@ -1,4 +1,4 @@
-"""The API server refuses all Pods, so nobody works (`make node-test ONLY=stranded`)."""
+"""The API server refuses all Pods, so no worker runs (`make node-test ONLY=stranded`)."""
 from __future__ import annotations
 
 import time
