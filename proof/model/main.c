@@ -156,6 +156,9 @@ static bool take(int argc, char **argv, struct run *run)
     return take_menu(run);
 }
 
+static const char *const state_names[ELECTION_STATES] = { "new",      "observer", "candidate", "leader", "finishing",
+                                                          "stopping", "paused",   "releasing", "closed" };
+
 static void print_path(const struct model_settings *set, const struct model_result *r)
 {
     struct model_state s;
@@ -170,7 +173,7 @@ static void print_path(const struct model_settings *set, const struct model_resu
             printf("%d (%s) ", m.who + 1, s.process[m.who].alive ? s.process[m.who].e.identity : "-");
         printf("%s;", model_move_name(m.kind));
         for (int p = 0; p < set->candidates; p++)
-            printf(" %s%s", s.process[p].alive ? election_state_name(s.process[p].e.state) : "gone",
+            printf(" %s%s", s.process[p].alive ? state_names[s.process[p].e.state] : "gone",
                    s.process[p].work.running || s.process[p].old.running ? "+work" : "");
         printf("; lock %s %" PRIu64 "\n",
                s.record.holder[0]               ? s.record.holder

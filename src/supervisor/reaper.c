@@ -41,7 +41,6 @@ struct reaper {
     int proc_fd;
     int signal_fd;
     pid_t keeper;
-    pid_t elector;
     int elector_pidfd;
     bool asked;
     int64_t asked_ns; /* when the last TERM or INT came that counted as a new request */
@@ -71,8 +70,6 @@ static void note(struct reaper *r, pid_t pid, int status)
     if (pid == r->keeper) {
         r->keeper = 0;
         r->keeper_status = status;
-    } else if (pid == r->elector) {
-        r->elector = 0;
     }
 }
 
@@ -280,7 +277,7 @@ static bool start_both(struct reaper *r)
 
     shared->control_fd[0] = shared->control_fd[1] = shared->link_fd[0] = shared->link_fd[1] = shared->keeper_pidfd = r->elector_pidfd = -1;
     shared->cgroup = CGROUP_NONE;
-    r->keeper = r->elector = 0;
+    r->keeper = 0;
     r->ended = false;
     r->keeper_status = 0;
     memset(shared->board, 0, offsetof(struct shared_board, start));
@@ -307,18 +304,17 @@ static bool start_both(struct reaper *r)
         shared->link_fd[0] = fd_close(shared->link_fd[0]);
         return true;
     }
-    r->elector = fork();
-    if (r->elector == 0)
+    pid_t elector = fork();
+    if (elector == 0)
         elector_main(shared);
     shared->link_fd[0] = fd_close(shared->link_fd[0]);
-    if (r->elector < 0)
+    if (elector < 0)
         return false;
-    setpgid(r->elector, r->elector);
-    atomic_store(&shared->board->elector, r->elector);
-    r->elector_pidfd = shared_pidfd(r->elector);
+    setpgid(elector, elector);
+    r->elector_pidfd = shared_pidfd(elector);
     if (r->elector_pidfd < 0)
         return false;
-    control_send(shared->control_fd[0], CONTROL_ELECTOR, r->elector, NULL);
+    control_send(shared->control_fd[0], CONTROL_ELECTOR, elector, NULL);
     return true;
 }
 

@@ -25,7 +25,6 @@ struct shared_board {
     atomic_bool prepares;     /* with --warm: CMD runs on standby. It has no deadline, and does not do the leader's work yet */
     atomic_bool is_killing;   /* the keeper has begun to kill the work of the last term */
     _Atomic pid_t keeper;
-    _Atomic pid_t elector;
     atomic_bool nothing_is_left; /* the keeper has ended in order: no work runs, and none will start */
     atomic_bool cleans;          /* no work is left, and the command of --cleanup runs or has run */
     /* Of the last term. The last field, since the reaper clears only the others when it starts a new keeper. */

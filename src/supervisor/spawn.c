@@ -166,10 +166,17 @@ static int lower(int fd, int exec_fd)
     return fd;
 }
 
+static void execute_in_time(const struct spawn *spawn, const char *path, char *const *argv, int exec_fd)
+{
+    errno = ETIME;
+    if (clock_boot_ns() > spawn->latest_boot_ns)
+        give_up(exec_fd, SPAWN_LATE);
+    execve(path, argv, spawn->environment->list);
+}
+
 static void __attribute__((noreturn)) run_child(const struct spawn *spawn, pid_t keeper, int exec_fd, int turn_fd, bool in_cgroup)
 {
     const struct supervisor_options *options = spawn->options;
-    char *const *variables = spawn->environment->list;
 
     setpgid(0, 0);
     atomic_store(spawn->group, getpid());
@@ -199,18 +206,9 @@ static void __attribute__((noreturn)) run_child(const struct spawn *spawn, pid_t
     sigaction(SIGPIPE, &spawn->signals->pipe, NULL);
     sigprocmask(SIG_SETMASK, &spawn->signals->mask, NULL);
 
-    if (clock_boot_ns() > spawn->latest_boot_ns) {
-        errno = ETIME;
-        give_up(exec_fd, SPAWN_LATE);
-    }
-    execve(options->path, options->argv, variables);
-    if (errno == ENOEXEC) {
-        if (clock_boot_ns() > spawn->latest_boot_ns) {
-            errno = ETIME;
-            give_up(exec_fd, SPAWN_LATE);
-        }
-        execve("/bin/sh", spawn->environment->shell, variables);
-    }
+    execute_in_time(spawn, options->path, options->argv, exec_fd);
+    if (errno == ENOEXEC)
+        execute_in_time(spawn, "/bin/sh", spawn->environment->shell, exec_fd);
     give_up(exec_fd, SPAWN_EXEC);
 }
 

@@ -62,11 +62,6 @@ uint64_t store_version(const struct store *s)
     return s->version;
 }
 
-size_t store_object_count(const struct store *s)
-{
-    return s->objects;
-}
-
 size_t store_watch_count(const struct store *s)
 {
     return s->watches;

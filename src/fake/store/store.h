@@ -117,7 +117,6 @@ const json_t *store_peek(const struct store *s, enum store_resource resource, co
 /* resourceVersion of the newest change of any kind. */
 uint64_t store_version(const struct store *s);
 
-size_t store_object_count(const struct store *s);
 size_t store_watch_count(const struct store *s);
 
 /* Removes the history of all kinds. A watch that still needs it gets an ERROR event 410, as after a compaction of etcd. */

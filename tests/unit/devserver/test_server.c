@@ -54,10 +54,10 @@ static void serves_from_a_thread(void **state)
 
     assert_int_equal(devserver_open(NULL, &d, error, sizeof error), 0);
     assert_memory_equal(devserver_address(d), "127.0.0.1:", 10);
-    assert_int_equal(store_object_count(devserver_store(d)), 2);
     assert_int_equal(pthread_create(&thread, NULL, run, d), 0);
     assert_int_equal(ask(d, "GET /livez"), 200);
     assert_int_equal(ask(d, "GET /api/v1/namespaces/default"), 200);
+    assert_int_equal(ask(d, "GET /api/v1/namespaces/kube-system"), 200);
     assert_int_equal(ask(d, "GET /leasehold/faults"), 404);
     assert_int_equal(ask(d, "POST /nowhere"), 404);
     assert_int_equal(ask(d, "DELETE /version"), 405);

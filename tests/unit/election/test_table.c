@@ -98,8 +98,7 @@ static void every_input_in_every_state(void **state)
             again_ = stage_;
             AT (4) { feed(S, (enum election_event_kind)kind); }
             if (S->e.state != after[from][kind])
-                fail_msg("%s, event %d: %s instead of %s", election_state_name((enum election_state)from), kind,
-                         election_state_name(S->e.state), election_state_name(after[from][kind]));
+                fail_msg("state %d, event %d: state %d instead of %d", from, kind, S->e.state, after[from][kind]);
             if (from == O || from == N || from == X)
                 assert_int_equal(S->u.write.kind, ELECTION_WRITE_NONE);
             if (from != C)

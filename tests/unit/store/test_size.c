@@ -44,7 +44,7 @@ static void delete_collection(struct world *w, int count)
 {
     assert_int_equal(send_request(w, PODS(.verb = STORE_DELETE_COLLECTION), NULL), 200);
     assert_int_equal(json_array_size(at(w->answer.body, "items")), count);
-    assert_int_equal(store_object_count(w->store), 3);
+    assert_int_equal(w->store->objects, 3);
 }
 
 static const struct {

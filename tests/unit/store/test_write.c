@@ -1,4 +1,5 @@
 /* CREATE, UPDATE, PATCH, DELETE and their conflicts. */
+#include "fake/store/internal.h"
 #include "world.h"
 
 static void create_lease(struct world *w)
@@ -286,9 +287,9 @@ static void a_namespace_takes_its_content_along(void **state)
     assert_int_equal(send_request(w, NAMESPACE(.verb = STORE_CREATE), "{\"metadata\":{\"name\":\"team\"}}"), 201);
     assert_string_equal(answer_text(w, "status.phase"), "Active");
     assert_int_equal(send_request(w, lease, "{\"metadata\":{\"name\":\"x\"}}"), 201);
-    size_t before = store_object_count(w->store);
+    size_t before = w->store->objects;
     assert_int_equal(send_request(w, NAMESPACE(.verb = STORE_DELETE, .name = "team"), NULL), 200);
-    assert_int_equal(store_object_count(w->store), before - 2);
+    assert_int_equal(w->store->objects, before - 2);
     assert_int_equal(send_request(w, NAMESPACE(.verb = STORE_DELETE, .name = "default"), NULL), 403);
     assert_int_equal(send_request(w, NAMESPACE(.verb = STORE_CREATE), "{\"metadata\":{\"name\":\"a.b\"}}"), 422);
 }
