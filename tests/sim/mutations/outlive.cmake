@@ -5,6 +5,7 @@ foreach(name everybody_is_an_heir promise_not_kept promise_beside_a_write promis
   trace_mutation(outlive_${name} election outlive)
 endforeach()
 trace_mutation(outlive_declared_trusts_the_record service wait_reports script.c)
+trace_mutation(long_wait_ignores_renewals service wait_reports script.c)
 trace_mutation(withdrawal_without_author election outlive)
 trace_mutation(withdrawal_after_an_edit election outlive)
 trace_mutation(outlive_idle_heir service heirs script.c)

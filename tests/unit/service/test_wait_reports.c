@@ -17,7 +17,7 @@
 #include "wire/dialect.h"
 #include "wire/heir.h"
 
-enum { LEADER = 0xa0000, HEIR = 0xb0000, SHORT_MS = 15000, LONG_MS = 3600000 };
+enum { LEADER = 0xa0000, HEIR = 0xb0000, PLAIN_LEADER = 0xc0000, SHORT_MS = 15000, LONG_MS = 3600000 };
 
 static struct script *w;
 static leasehold_group *g;
@@ -58,13 +58,13 @@ static int end(void **state)
     return 0;
 }
 
-/* The candidate receives a renewal, and then nothing for some seconds. */
+/* The candidate receives a renewal, and then nothing for some seconds. Without an heir, it is of a leader without --outlive. */
 static void show(unsigned version, uint64_t heir, int seconds)
 {
     struct record r = { .kind = RECORD_HELD, .holder = "a", .duration_ms = heir ? LONG_MS : SHORT_MS, .renew_us = version };
-    r.mark = (struct record_mark){
-        .present = true, .names_holder = true, .nonce = LEADER, .duration_ms = r.duration_ms, .heir_lease_ms = SHORT_MS, .heir = { heir }
-    };
+    r.mark = (struct record_mark){ .present = true, .names_holder = true, .duration_ms = r.duration_ms, .heir = { heir } };
+    r.mark.nonce = heir ? LEADER : PLAIN_LEADER;
+    r.mark.heir_lease_ms = heir ? SHORT_MS : 0;
     struct record_version v = { .uid = "u", .resource_version = version, .author = RECORD_BY_LEASEHOLD };
     group_step(g, &(struct election_event){ .kind = ELECTION_WATCHED, .record = r, .version = v });
     script_advance(w, seconds * 1000);
@@ -122,13 +122,17 @@ static void an_heir_reports_nothing(void **state)
     assert_int_equal(lines + seconds_left(), 0);
 }
 
+/* After a deletion, the renewals of another leader do not end the long wait for the first one. But they show that the group has a worker.
+ */
 static void a_leader_that_renews_without_heirs_is_not_reported(void **state)
 {
     (void)state;
     begin("0s");
     show(1, HEIR, 3);
+    script_answer(w, script_take(w, "GET", "/leases/g"), 404, script_absent);
     for (unsigned version = 2; version < 20; version++)
         show(version, 0, 3);
+    assert_true(election_expires_at(&g->election).boot_ns > w->now.boot_ns + LONG_MS / 2 * NS_PER_MS);
     assert_int_equal(lines + seconds_left(), 0);
 }
 
