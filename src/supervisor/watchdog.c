@@ -175,7 +175,7 @@ static void ignore_politely(int signal)
  * but keeps SIG_IGN. So programs that the elector executes (credential plugins) can be ended by them. */
 static void set_signals(const struct shared *shared)
 {
-    static const int politely[] = { SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGTSTP, SIGTTIN, SIGTTOU };
+    static const int politely[] = { SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGTSTP, SIGTTIN };
     struct sigaction action = { .sa_handler = ignore_politely, .sa_flags = SA_RESTART };
 
     sigemptyset(&action.sa_mask);
@@ -183,6 +183,7 @@ static void set_signals(const struct shared *shared)
         sigaction(politely[i], &action, NULL);
     action.sa_handler = SIG_IGN;
     sigaction(SIGPIPE, &action, NULL);
+    sigaction(SIGTTOU, &action, NULL); /* after `stty tostop`, a handler would restart each write of the log for ever */
     sigprocmask(SIG_SETMASK, &shared->signals.mask, NULL);
 }
 

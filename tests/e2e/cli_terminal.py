@@ -5,8 +5,10 @@ import contextlib
 import os
 import pty
 import re
+import select
 
 from e2e.cli_world import LEASEHOLD, World, now_utc
+from support.process import wait_for
 
 
 class Terminal(World):
@@ -42,6 +44,26 @@ class Terminal(World):
             for words in (("status",), ("status", "--tmeout")):
                 self.assertNotIn("\x1b", self.shown(*words, **environment))
         self.assertNotIn("\x1b", self.leasehold("status").stdout + self.leasehold("status", "--tmeout").stderr)
+
+    def test_a_standby_leads_after_stty_tostop(self) -> None:
+        """The elector logs from a process group in the background."""
+        self.start_dev()
+        leader = self.spawn(LEASEHOLD, "run", "g", "--", "sh", "-c", "touch leads; exec sleep 600", cwd=self.folder)
+        wait_for((self.folder / "leads").exists, "the leader")
+        ours, theirs = pty.openpty()
+        for end in (ours, theirs):
+            self.addCleanup(os.close, end)
+        self.spawn("setsid", "--ctty", "sh", "-c", 'stty tostop && exec "$@"', "sh", LEASEHOLD, "run", "g", "--", "touch", "works",
+                   cwd=self.folder, stdin=theirs, stdout=theirs, stderr=theirs)
+        shown = bytearray()
+
+        def stands_by() -> bool:
+            if select.select([ours], [], [], 0)[0]:
+                shown.extend(os.read(ours, 4096))
+            return b"standing by" in shown
+        wait_for(stands_by, "a line of the standby")
+        leader.terminate()
+        wait_for((self.folder / "works").exists, "the worker of the standby")
 
     def test_the_help_begins_with_what_matters(self) -> None:
         for command, count in (("run", 11), ("status", 7)):
