@@ -3,16 +3,16 @@ from __future__ import annotations
 
 import errno
 import os
-import pathlib
 import signal
 import subprocess
 import unittest
 
 import pytest
 from e2e.cli_pause import NO_CGROUP
-from e2e.cli_seccomp import ERRNO, forbid
 from e2e.cli_world import LEASEHOLD, PATIENCE, STAMPER, Workers
+from support.cgroups import NO_CGROUPS, can_cgroup
 from support.process import alone, is_alive, kill_at_one_blow, name_of, signal_all, status_of, tree_of, wait_for
+from support.seccomp import ERRNO, forbid
 
 NO_KILL = ("setpriv", "--bounding-set=-kill")
 USER = "43210"
@@ -115,10 +115,9 @@ class Reach(Workers):
 
     # ---- without it ----
 
+    @unittest.skipUnless(can_cgroup(), NO_CGROUPS)
     def test_the_cgroup_kills_the_worker_and_the_container_ends_in_order(self) -> None:
         process = self.start(*STUBBORN, prefix=alone(), may_change_user=False)
-        if "leasehold-run-" not in pathlib.Path(f"/proc/{self.workers[0]}/cgroup").read_text():
-            self.skipTest("this machine has no cgroup v2 to write")
         self.await_log("is killed by its cgroup")
         signal_all(tree_of(process.pid)[1:2], signal.SIGTERM)  # PID 1
         self.assertEqual(process.wait(PATIENCE), 128 + signal.SIGKILL, self.log())

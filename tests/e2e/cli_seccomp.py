@@ -1,24 +1,18 @@
 """Under a seccomp filter that kills a process for a forbidden system call, as SystemCallFilter= of systemd does, or that plays a platform without it."""
 from __future__ import annotations
 
-import ctypes
 import errno
 import os
 import pty
-import resource
-import struct
 import subprocess
-from collections.abc import Callable
 
 import pytest
 from e2e.cli_pause import NO_CGROUP
 from e2e.cli_world import LEASEHOLD, PATIENCE, STAMPER, Workers
 from support.process import wait_for
+from support.seccomp import ERRNO, KILL_PROCESS, PRCTL, forbid
 
-ALLOW, KILL_PROCESS, ERRNO = 0x7FFF0000, 0x80000000, 0x50000
-NOT_EQUAL, EQUAL = 1, 4  # SCMP_CMP_NE, SCMP_CMP_EQ
 SIGNALS = "kill(signal) pidfd_send_signal(signal)"  # with any signal but 0
-PRCTL = {"prctl(PR_SET_PDEATHSIG)": 1, "prctl(PR_SET_CHILD_SUBREAPER)": 36, "prctl(PR_SET_NO_NEW_PRIVS)": 38}
 ELECTION = ("epoll_create1", "epoll_ctl", "epoll_wait epoll_pwait", "timerfd_create", "timerfd_settime", "eventfd2", "getrandom", "signalfd4")
 RUN = ("timer_create", "timer_settime", "pidfd_open", "socketpair", "pipe2", "memfd_create", *PRCTL)
 # From `systemd-analyze syscall-filter`.
@@ -27,23 +21,6 @@ MEMLOCK = "mlock mlock2 mlockall munlock munlockall"
 DEBUG = "perf_event_open pidfd_getfd ptrace"
 CHOWN = "chown fchown fchownat lchown"
 SETUID = "capset setgid setgroups setregid setresgid setresuid setreuid setuid"
-
-
-def forbid(*sets: str, action: int = KILL_PROCESS) -> Callable[[], None]:
-    """Returns a function that installs the filter in the calling process."""
-    seccomp = ctypes.CDLL("libseccomp.so.2")
-    seccomp.seccomp_init.restype = ctypes.c_void_p
-    rules = ctypes.c_void_p(seccomp.seccomp_init(ALLOW))
-    for name in " ".join(sets).split():
-        number = seccomp.seccomp_syscall_resolve_name(name.partition("(")[0].encode())
-        is_signal = name.endswith("(signal)")
-        condition = struct.pack("IIQQ", 1, NOT_EQUAL, 0, 0) if is_signal else struct.pack("IIQQ", 0, EQUAL, PRCTL.get(name, 0), 0)
-        assert seccomp.seccomp_rule_add_array(rules, action, number, int(is_signal or name in PRCTL), condition) == 0, name
-
-    def install() -> None:
-        resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
-        assert seccomp.seccomp_load(rules) == 0
-    return install
 
 
 class Seccomp(Workers):

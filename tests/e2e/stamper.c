@@ -151,6 +151,7 @@ int main(int argc, char **argv)
 
     if (fd < 0)
         fail(settings.file);
+    signal(SIGIO, SIG_IGN); /* as every Go program does */
     if (settings.ignore_term)
         signal(SIGTERM, SIG_IGN);
     if (settings.uid >= 0 && setuid((uid_t)settings.uid) != 0)

@@ -491,11 +491,10 @@ def stands_again_after(act, outcome, arguments=()):
 
 
 def lost_lease_to_another(build):
-    """KILL leaves no grace: not even a worker that would obey gets any."""
-    with Run(build, stamper=("--ignore-term",), options=("--act", "kill@200", "--stop-ms", 60000, "--drain-ms", 300)) as run:
+    """KILL leaves no grace. Both the time to stop and the lease outlast the patience of the test."""
+    with Run(build, stamper=("--ignore-term",), options=("--act", "kill@200", "--stop-ms", 60000, "--lease-ms", 200000, "--drain-ms", 300)) as run:
         stopped = run.wait_for("stopped")
         assert stopped.value == OUTCOME["killed"]
-        assert stopped.at - run.promises("kill")[0].at < 60e9, "the worker got the time of --stop-ms"
         run.wait_for("started", 2)
         run.end()
 

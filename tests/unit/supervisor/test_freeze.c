@@ -43,6 +43,11 @@ static struct freezer freezer;
 static int proc_fd;
 static pid_t worker;
 
+static int64_t patiently(void)
+{
+    return clock_boot_ns() + PATIENCE_MS * NS_PER_MS;
+}
+
 static void on_signal(int signal)
 {
     (void)signal;
@@ -157,7 +162,7 @@ static int end(void **state)
 static void freezes_and_thaws(const struct cgroup *cgroup)
 {
     for (int round = 0; round < 3; round++) {
-        assert_true(freeze_work(&freezer, proc_fd, cgroup, getpid(), clock_boot_ns() + 10 * NS_PER_S));
+        assert_true(freeze_work(&freezer, proc_fd, cgroup, getpid(), patiently()));
         uint64_t signals = board->signals;
         assert_true(nobody_counts());
         kill(worker, SIGCONT); /* any program can send it */
@@ -175,13 +180,23 @@ static void threads_are_frozen_by_ptrace(void **state)
     freezes_and_thaws(&CGROUP_NONE);
 }
 
+/* A script asks the machine, since a broken cgroup_create() must not be the reason for a skip. */
+static void create_or_skip(struct cgroup *ret)
+{
+    static const char can_cgroup[] = "trial=$(findmnt -nt cgroup2 -o TARGET | head -n 1)$(sed -n 's/^0:://p' /proc/self/cgroup)/trial-$$\n"
+                                     "findmnt -t cgroup2 >/dev/null && mkdir \"$trial\" 2>/dev/null || exit 1\n"
+                                     "test -e \"$trial/cgroup.kill\"; status=$?; rmdir \"$trial\"; exit $status";
+    if (system(can_cgroup) != 0)
+        skip_forced("this machine has no cgroup v2 to write");
+    cgroup_create(ret);
+    assert_true(ret->procs_fd >= 0);
+}
+
 static void a_cgroup_is_frozen_as_a_whole(void **state)
 {
     struct cgroup cgroup;
     (void)state;
-    cgroup_create(&cgroup);
-    if (cgroup.procs_fd < 0)
-        skip_forced("this machine has no cgroup v2 to write");
+    create_or_skip(&cgroup);
     /* The tree moves into the cgroup, process by process. */
     char pid[16];
     struct tree_spared children;
@@ -202,9 +217,7 @@ static void a_process_outside_of_the_cgroup_is_frozen_as_well(void **state)
 {
     struct cgroup cgroup;
     (void)state;
-    cgroup_create(&cgroup);
-    if (cgroup.procs_fd < 0)
-        skip_forced("this machine has no cgroup v2 to write");
+    create_or_skip(&cgroup);
     freezes_and_thaws(&cgroup); /* all are outside, so the cgroup alone proves nothing */
     cgroup_remove(&cgroup);
 }
@@ -213,7 +226,7 @@ static void frozen_work_dies_by_a_kill_and_is_reaped(void **state)
 {
     int status = 0;
     (void)state;
-    assert_true(freeze_work(&freezer, proc_fd, &CGROUP_NONE, getpid(), clock_boot_ns() + 10 * NS_PER_S));
+    assert_true(freeze_work(&freezer, proc_fd, &CGROUP_NONE, getpid(), patiently()));
     kill(worker, SIGKILL);
     pid_t pid;
     do { /* as the keeper does: the threads that we trace are reaped, too, and the process last */
@@ -308,7 +321,7 @@ static void is_frozen_each_time(void (*act)(void))
     start_below(act);
     for (int round = 0; round < ROUNDS; round++) {
         assert_true(turns());
-        if (!freeze_work(&freezer, proc_fd, &CGROUP_NONE, getpid(), clock_boot_ns() + 10 * NS_PER_S))
+        if (!freeze_work(&freezer, proc_fd, &CGROUP_NONE, getpid(), patiently()))
             fail_msg("round %d: %s", round, strerror(errno));
         uint64_t before = board->turns;
         assert_true(round % 10 != 0 || nobody_counts());
@@ -400,7 +413,7 @@ static void a_first_thread_that_ends_while_it_is_traced_counts_as_stopped(void *
         poll(NULL, 0, 1);
     for (int round = 0; round < 2; round++) {
         assert_true(turns());
-        assert_true(freeze_work(&freezer, proc_fd, &CGROUP_NONE, getpid(), clock_boot_ns() + 10 * NS_PER_S));
+        assert_true(freeze_work(&freezer, proc_fd, &CGROUP_NONE, getpid(), patiently()));
         uint64_t before = board->turns;
         assert_true(nobody_counts());
         assert_int_equal(board->turns, before);
@@ -412,7 +425,7 @@ static void a_first_thread_that_ends_while_it_is_traced_counts_as_stopped(void *
 static void a_process_that_was_missed_shows_by_a_new_one(void **state)
 {
     (void)state;
-    assert_true(freeze_work(&freezer, proc_fd, &CGROUP_NONE, getpid(), clock_boot_ns() + 10 * NS_PER_S));
+    assert_true(freeze_work(&freezer, proc_fd, &CGROUP_NONE, getpid(), patiently()));
     poll(NULL, 0, SILENCE_MS);
     assert_true(freeze_holds(&freezer, proc_fd, getpid()));
     if (fork() == 0)
@@ -444,7 +457,7 @@ static void a_worker_in_a_debugger_is_not_taken_for_ours(void **state)
     start_below(trace_the_worker);
     assert_true(reaches(&board->turns, 1));
     kill(worker, SIGSTOP);
-    assert_false(freeze_work(&freezer, proc_fd, &CGROUP_NONE, getpid(), clock_boot_ns() + 10 * NS_PER_S));
+    assert_false(freeze_work(&freezer, proc_fd, &CGROUP_NONE, getpid(), patiently()));
     assert_int_equal(errno, EPERM);
 }
 
@@ -485,7 +498,7 @@ static void a_process_whose_threads_cannot_be_listed_is_not_taken_for_frozen(voi
     assert_true(dprintf(file, "5000001 (a) S 5000000 17 17 0 -1 4194304 1 2 3 4 5 6 7 8 20 0 1 0 98765 1 2 3\n") > 0);
     close(file);
 
-    bool is_frozen = freeze_work(&freezer, fd, &CGROUP_NONE, 5000000, clock_boot_ns() + PATIENCE_MS * NS_PER_MS);
+    bool is_frozen = freeze_work(&freezer, fd, &CGROUP_NONE, 5000000, patiently());
     int error = errno;
     unlinkat(fd, "5000001/stat", 0);
     unlinkat(fd, "5000001/task", 0);
@@ -496,8 +509,10 @@ static void a_process_whose_threads_cannot_be_listed_is_not_taken_for_frozen(voi
     assert_int_equal(error, ELOOP);
 }
 
-int main(void)
+/* With any argument, it runs the one test that has a time limit. */
+int main(int argc, char **argv)
 {
+    const struct CMUnitTest timed[] = { cmocka_unit_test_setup_teardown(a_deep_tree_is_frozen, start_deep, end) };
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_process_whose_threads_cannot_be_listed_is_not_taken_for_frozen),
         cmocka_unit_test_setup_teardown(threads_are_frozen_by_ptrace, start, end),
@@ -509,12 +524,12 @@ int main(void)
         cmocka_unit_test_setup_teardown(work_that_passes_from_process_to_process_is_frozen, start, end),
         cmocka_unit_test_setup_teardown(work_whose_parent_ignores_its_end_is_frozen, start, end),
         cmocka_unit_test_setup_teardown(a_process_whose_first_thread_has_ended_is_frozen, start, end),
-        cmocka_unit_test_setup_teardown(a_deep_tree_is_frozen, start_deep, end),
         cmocka_unit_test_setup_teardown(a_first_thread_that_ends_while_it_is_traced_counts_as_stopped, start, end),
         cmocka_unit_test_setup_teardown(a_process_that_was_missed_shows_by_a_new_one, start, end),
         cmocka_unit_test_setup_teardown(what_cannot_be_frozen_in_time_continues, start, end),
         cmocka_unit_test_setup_teardown(a_worker_in_a_debugger_is_not_taken_for_ours, start, end),
         cmocka_unit_test_setup_teardown(who_cannot_stop_in_time_is_released_later, start, end),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    (void)argv;
+    return argc > 1 ? cmocka_run_group_tests(timed, NULL, NULL) : cmocka_run_group_tests(tests, NULL, NULL);
 }
