@@ -55,6 +55,8 @@ static int64_t renew_at(const struct election *e)
 {
     int64_t deadline_ns = e->settings.renew_deadline_ns;
     int64_t latest_ns = deadline_ns - deadline_ns / PPM * 2 * e->settings.rate_error_ppm;
+    if (e->writes.acknowledged.sent.boot_ns < e->requests.renew_asked_ns)
+        return e->requests.renew_asked_ns;
     return time_sum(e->writes.acknowledged.sent.boot_ns, time_min(e->settings.renew_interval_ns, latest_ns));
 }
 

@@ -32,18 +32,22 @@ static enum once_every_result result_of(const struct supervisor_message *m)
     if (m->wait_status == 0 && m->outcome != SUPERVISOR_KILLED)
         return ONCE_EVERY_SUCCEEDED;
     /* At a shutdown, TERM can reach the job before it reaches us. */
-    return m->outcome == SUPERVISOR_ENDED && !supervisor_ended_by_term(m->wait_status) ? ONCE_EVERY_FAILED : ONCE_EVERY_INTERRUPTED;
+    bool by_itself = m->kind == SUPERVISOR_CMD_EXITED || m->outcome == SUPERVISOR_ENDED;
+    return by_itself && !supervisor_ended_by_term(m->wait_status) ? ONCE_EVERY_FAILED : ONCE_EVERY_INTERRUPTED;
 }
 
 void job_on_message(struct job *j, leasehold_group *g, const struct supervisor_message *m)
 {
     if (m->kind == SUPERVISOR_WORK_STARTED && j->tick.interval_us)
         j->runs = true;
-    if (m->kind != SUPERVISOR_WORK_STOPPED || !j->runs)
+    bool has_ended = m->kind == SUPERVISOR_CMD_EXITED || m->kind == SUPERVISOR_WORK_STOPPED;
+    if (!has_ended || !j->runs)
         return;
 
     j->runs = false;
     once_every_job_ended(g, &j->tick, result_of(m), supervisor_exit_code(m->wait_status));
+    if (m->kind == SUPERVISOR_CMD_EXITED)
+        once_every_record_now(g);
 }
 
 int job_exit_code(const struct job *j, int skipped_status)

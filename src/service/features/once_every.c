@@ -19,7 +19,8 @@ static struct once_every *once_every_of(const leasehold_group *g)
 static void once_every_look(leasehold_group *g, json_t *object, const struct record *record)
 {
     struct once_every *t = once_every_of(g);
-    if (election_has_work(&g->election)) /* after its work has ended, an election reads the lock again */
+    bool job_runs = election_has_work(&g->election) && t->own.result == ONCE_EVERY_RUNNING;
+    if (job_runs) /* after its work has ended, an election reads the lock again */
         return;
     struct once_every_note note;
     once_every_note_read(g->lock->dialect, object, g->name, &note);
@@ -54,6 +55,11 @@ void once_every_job_ended(leasehold_group *g, struct once_every *t, enum once_ev
     struct election_settings settings = *election_settings(&g->election);
     settings.release_limit_ns = once_every_record_limit_ns(t, settings.lease_duration_ns - settings.added_lease_ns);
     election_set_settings(&g->election, &settings);
+}
+
+void once_every_record_now(leasehold_group *g)
+{
+    group_step(g, &(struct election_event){ .kind = ELECTION_RENEW_NOW });
 }
 
 static bool is_used(const leasehold_group *g, const leasehold_options *o)

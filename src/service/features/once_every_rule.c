@@ -87,6 +87,8 @@ void once_every_see(struct once_every *t, const struct once_every_note *note, co
         t->renew_us = record->renew_us;
     t->end = decide(t, note, record, is_alive, now_us);
     t->reason = t->end == ONCE_EVERY_BUSY ? once_every_last_run(note, record) : with_present_result(last, record);
+    if (t->end == ONCE_EVERY_BUSY && holds(&t->reason, record)) /* its job may have ended, and left processes behind */
+        t->reason.result = ONCE_EVERY_RUNNING;
 }
 
 void once_every_wake(struct once_every *t, int64_t acquired_by_ns)

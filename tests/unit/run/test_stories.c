@@ -691,6 +691,53 @@ static void a_job_runs_once(void **state)
     EXPECT(has_exited(a, 3) && has_exited(b, 9) && b->keeper.starts == 0);
 }
 
+/* Ends just after the job of `a` has exited. Its filter lives for 3.5 s more. */
+static void finish_job(int status)
+{
+    a->program = (struct program){ .exits = true, .work_ms = 4 * S, .descendants_ms = 3500, .status = status };
+    lead(a, JOB " --rerun");
+    start(b, JOB " --rerun --skipped-status 9");
+    while (!a->elector.has_exited)
+        pass(STAGE_STEP_MS);
+    pass(AT_ONCE_MS);
+}
+
+static void an_outage_after_the_exit_of_a_job_loses_no_result(void **state)
+{
+    for (int status = 0; status <= 3; status += 3) {
+        finish_job(status);
+        outage(true);
+        pass(3 * LEASE_MS);
+        copy_kill(a);
+        outage(false);
+        pass(2 * FAILOVER_MS);
+        EXPECT(a->elector.job.tick.recorded && has_exited(b, 9) && b->keeper.starts == 0);
+        close_stage(state);
+        open_stage(state);
+    }
+}
+
+static void a_handover_after_the_exit_of_a_job_changes_no_result(void **state)
+{
+    (void)state;
+    finish_job(0);
+    leasehold_group_resign(a->elector.elections[0], 0);
+    pass(FAILOVER_MS);
+    EXPECT(has_exited(a, 0) && has_exited(b, 9) && b->keeper.starts == 0);
+    EXPECT(b->elector.job.tick.reason.result == ONCE_EVERY_SUCCEEDED);
+}
+
+static void a_forced_start_learns_that_a_finishing_job_holds_the_lock(void **state)
+{
+    (void)state;
+    a->program = (struct program){ .exits = true, .work_ms = 2 * S, .descendants_ms = 20 * S };
+    lead(a, JOB " --stop-timeout 20s --lease-duration 60s --renew-interval 1s");
+    pass(2 * S);
+    start(b, JOB " --force");
+    pass(3 * S);
+    EXPECT(b->elector.job.tick.end == ONCE_EVERY_BUSY && b->elector.job.tick.reason.result == ONCE_EVERY_RUNNING);
+}
+
 static void a_run_that_is_handed_over_is_repeated(void **state)
 {
     (void)state;
@@ -782,6 +829,9 @@ int main(void)
         STORY(a_plain_copy_takes_the_place_of_slot_0),
         STORY(slot_0_works_if_the_role_forbids_the_base_group),
         STORY(a_job_runs_once),
+        STORY(an_outage_after_the_exit_of_a_job_loses_no_result),
+        STORY(a_handover_after_the_exit_of_a_job_changes_no_result),
+        STORY(a_forced_start_learns_that_a_finishing_job_holds_the_lock),
         STORY(a_run_that_is_handed_over_is_repeated),
         STORY(a_run_that_an_outage_interrupts_is_repeated),
         STORY(a_higher_priority_does_not_interrupt_the_job),
