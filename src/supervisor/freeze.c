@@ -219,7 +219,7 @@ static bool trace_all(struct freezer *f, int proc_fd, pid_t root, int64_t until_
 {
     struct search s = { .freezer = f, .proc_fd = proc_fd };
 
-    if (!filter_allows(FILTER_PTRACE))
+    if (f->is_blind || !filter_allows(FILTER_PTRACE))
         return false;
     for (int quiet = 0; quiet < FREEZE_QUIET_SCANS; quiet = s.found ? 0 : quiet + 1) {
         do {

@@ -33,6 +33,7 @@ struct frozen_thread {
 
 /* All zero: nothing is frozen. */
 struct freezer {
+    bool is_blind; /* set by the caller: /proc may hide a process of the work, so that ptrace could miss it */
     bool by_cgroup;
     int64_t since_boot_ns;        /* when the last process had stopped */
     int count;                    /* threads in `threads` */

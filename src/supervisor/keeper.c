@@ -473,6 +473,16 @@ static void reap(struct keeper *k)
         k->sweep_at = k->rest_until; /* we may have adopted orphans of the dead process: kill them soon */
 }
 
+/* The leftovers get their late signal after the stop timeout, or halfway to the kill if that is earlier. */
+static int64_t late_signal_at(const struct keeper *k)
+{
+    if (!k->leftovers.spares_group && !k->leftovers.all_ignore)
+        return INT64_MAX;
+
+    int64_t until_kill = time_min(k->grace_at, k->kill_at - SUPERVISOR_KILL_LEAD_NS) - k->term.ended_at;
+    return k->term.ended_at + time_min(k->options->stop_timeout_ns, until_kill / 2);
+}
+
 static void expire(struct keeper *k)
 {
     int64_t now = clock_boot_ns();
@@ -488,6 +498,8 @@ static void expire(struct keeper *k)
             k->term.lost = true;
             k->spent_term = k->term.number;
             keeper_step(k, too_late ? KEEPER_KILL_AT : KEEPER_TERM_OVER);
+        } else if (now >= late_signal_at(k)) {
+            keeper_report_leftovers(k, leftovers_signal_late(&k->leftovers));
         }
     }
     if (now >= k->grace_at) {
@@ -509,12 +521,11 @@ static void set_alarm(struct keeper *k)
 
     if (keeper_states_has_work(k->state) && keeper_current_child(k)->pid != 0) {
         if (keeper_states_has_deadline(k->state)) {
-            int64_t kill = k->kill_at - SUPERVISOR_KILL_LEAD_NS;
-            at = kill < at ? kill : at;
-            at = k->term.stop_at < at ? k->term.stop_at : at;
-            at = k->state == KEEPER_RUNNING && k->term.try_at < at ? k->term.try_at : at;
+            at = time_min(at, k->kill_at - SUPERVISOR_KILL_LEAD_NS);
+            at = time_min(at, k->term.stop_at);
+            at = time_min(at, k->state == KEEPER_RUNNING ? k->term.try_at : late_signal_at(k));
         }
-        at = k->sweep_at < at ? k->sweep_at : at;
+        at = time_min(at, k->sweep_at);
     }
     BUG_UNLESS(alarm_set(k->alarm_fd, at) == 0);
 }
@@ -648,6 +659,7 @@ static void set_up(struct keeper *k)
              "raise the limit of pending signals (ulimit -i); the worker does not start without this timer");
     enum reach reach = reach_of(k->proc_fd, getpid());
     k->may_lose_reach = reach == REACH_BY_SETUID || (reach == REACH_OWN_USER && k->options->allow_new_privs);
+    k->freezer.is_blind = k->options->pause && tree_may_hide(k->proc_fd);
     k->cleanup_options = *k->options;
     k->cleanup_options.warm = false;
     k->cleanup_options.argv = k->options->cleanup;

@@ -10,6 +10,7 @@
 #include "base/time.h"
 #include "supervisor/shared.h"
 #include "supervisor/freeze.h"
+#include "supervisor/leftovers.h"
 #include "supervisor/sweep.h"
 #include "supervisor/keeper_states.h"
 #include "supervisor/tether.h"
@@ -65,6 +66,7 @@ struct keeper_term {
     bool lost;                     /* the work ends because the lease was lost */
     enum supervisor_reason reason; /* from the elector's newest STOP or MUST_KILL */
     int64_t signalled_at;          /* when CMD got the stop signal; 0: not yet */
+    int64_t ended_at;              /* when CMD has ended, if it has left processes behind */
     int wait_status;               /* of CMD, as from waitpid(2) */
     enum supervisor_outcome outcome;
 };
@@ -107,6 +109,7 @@ struct keeper {
     /* The means to end that child and its descendants in time. */
     int64_t kill_at;
     int64_t grace_at; /* end of the time to stop, to clean up or to release; INT64_MAX: none */
+    struct leftovers leftovers;
     struct sweep sweep;
     int64_t sweep_at;     /* next sweep; INT64_MAX: none */
     int64_t rest_until;   /* no sweep before */
@@ -149,6 +152,9 @@ void keeper_report(const struct keeper *k, enum log_event_kind kind, enum superv
 
 /* Sends a signal to CMD, or with --signal-group to its process group. */
 void keeper_signal_cmd(struct keeper *k, int signal);
+
+/* Logs the result of a signal for the leftovers. */
+void keeper_report_leftovers(struct keeper *k, bool has_reached);
 
 /* Finds out whether the work can still be signalled, and reports it if not. */
 void keeper_check_reach(struct keeper *k);

@@ -55,7 +55,7 @@ enum keeper_event {
 enum keeper_order {
     KEEPER_FORK = 1 << 0,          /* arm the kernel timer, start CMD */
     KEEPER_SIGNAL_CMD = 1 << 1,    /* send the stop signal to CMD, with --signal-group to its process group */
-    KEEPER_SIGNAL_REST = 1 << 2,   /* send the stop signal to every descendant */
+    KEEPER_SIGNAL_REST = 1 << 2,   /* ask the descendants that are left to stop, see leftovers.h */
     KEEPER_SWEEP = 1 << 3,         /* send SIGKILL to the whole tree, repeatedly until it is gone */
     KEEPER_GRACE_STOP = 1 << 4,    /* the grace period is supervisor_stop_grace_ns(), unless it already ends earlier */
     KEEPER_GRACE_DRAIN = 1 << 5,   /* the grace period is drain_timeout, unless it already ends earlier */

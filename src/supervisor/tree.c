@@ -10,7 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/proc.h"
@@ -177,8 +179,7 @@ void tree_signal_child(int proc_fd, pid_t child, int signal)
     send_signal(proc_fd, -1, child, signal);
 }
 
-/* Signals the process that the scan found, but not another process that has reused its PID. */
-static void signal_process(int proc_fd, const struct tree_process *found, int signal)
+void tree_signal_process(int proc_fd, const struct tree_process *found, int signal)
 {
     struct tree_process present;
     if (found->parent == getpid()) {
@@ -294,7 +295,7 @@ static size_t take_name(int proc_fd, const char *name, size_t count, pid_t root,
     /* The table is full: signal only children of `root`. `root` adopts the orphans, so a caller that repeats the scan reaches all
      * descendants. */
     if (process.parent == root && process.alive && signal != 0)
-        signal_process(proc_fd, &process, signal);
+        tree_signal_process(proc_fd, &process, signal);
     return count;
 }
 
@@ -414,7 +415,7 @@ static void obey(void *user, const struct tree_process *process)
 {
     const struct order *order = user;
     if (process->alive)
-        signal_process(order->proc_fd, process, order->signal);
+        tree_signal_process(order->proc_fd, process, order->signal);
 }
 
 int tree_signal(int proc_fd, pid_t root, const struct tree_spared *spared, int signal)
@@ -483,6 +484,20 @@ bool tree_has_ended(int proc_fd, pid_t thread)
 {
     char state = tree_state(proc_fd, thread);
     return state == 'Z' || state == 'X';
+}
+
+bool tree_may_hide(int proc_fd)
+{
+    int status = 1, was_dumpable = prctl(PR_GET_DUMPABLE);
+
+    prctl(PR_SET_DUMPABLE, 0);
+    pid_t child = fork();
+    if (child == 0)
+        _exit(tree_has_ended(proc_fd, getppid()));
+    while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR)
+        ;
+    prctl(PR_SET_DUMPABLE, was_dumpable);
+    return status != 0;
 }
 
 int tree_children(int proc_fd, pid_t root, struct tree_spared *spared)

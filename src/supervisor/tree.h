@@ -78,6 +78,9 @@ typedef void tree_visitor(void *user, const struct tree_process *process);
  * many processes for one scan, or EMFILE, ENFILE or ENOMEM if one could not be read. One thread at a time. */
 int tree_visit(int proc_fd, pid_t root, tree_visitor *visit, void *user);
 
+/* Signals a process that tree_visit() has found, but not another one that has reused its PID. A visitor may call this. */
+void tree_signal_process(int proc_fd, const struct tree_process *found, int signal);
+
 /* Like tree_visit(), but uses the kernel's lists of children, as tree_signal_quick() does. Each process is visited microseconds after it
  * was found, parents first. Its start time is 0, and `alive` is true even if it has ended. Returns the number of processes, or -1. */
 int tree_visit_quick(int proc_fd, pid_t root, tree_visitor *visit, void *user);
@@ -92,6 +95,9 @@ char tree_state(int proc_fd, pid_t thread);
 
 /* Returns true if the thread has ended, even if other threads of its process still run. */
 bool tree_has_ended(int proc_fd, pid_t thread);
+
+/* Returns true if /proc hides the processes that the caller may not trace (hidepid). A child finds out whether it sees such a one. */
+bool tree_may_hide(int proc_fd);
 
 /* `spared` may be NULL. */
 bool tree_is_spared(const struct tree_spared *spared, pid_t pid);

@@ -7,7 +7,7 @@ import signal
 import subprocess
 
 import pytest
-from e2e.cli_world import LEASEHOLD, LONG_FOR_CONFIGMAP, Workers
+from e2e.cli_world import LEASEHOLD, LONG_FOR_CONFIGMAP, RARE_RENEWALS, Workers
 from support.process import kill_at_one_blow, wait_for
 
 
@@ -104,6 +104,29 @@ class OnceEvery(Workers):
                 self.ends(process, 0)
             self.assertEqual(len(self.runs()), tick)
             self.note(hours=-1)
+
+    def finishing(self, *flags: str) -> subprocess.Popen[str]:
+        """A job that has exited. Its filter ends when the file `gate` exists. No renewal is due during the test."""
+        self.times = [*RARE_RENEWALS, "--stop-timeout", "2m"]
+        job = "bash -c 'seq 3 > >(until test -e gate; do sleep 0.05; done; cat >filtered)'"
+        process = self.machine("a", *flags, job=f"cd {self.folder}; {job}")
+        wait_for(self.runs, "the job")
+        wait_for(lambda: self.last_run()[1] == "succeeded", "the result", timeout_s=30)
+        self.assertEqual(self.lease("nightly")["spec"]["holderIdentity"], "a", "the lease must cover the filter")
+        return process
+
+    def test_a_job_is_recorded_while_its_filter_finishes(self) -> None:
+        process = self.finishing("--rerun")
+        self.ends(self.machine("b", "--rerun"), 0)
+        (self.folder / "gate").touch()
+        self.ends(process, 0)
+        self.assertEqual(((self.folder / "filtered").read_text(), self.runs()), ("1\n2\n3\n", ["a"]))
+        self.assertEqual(self.last_run(), ["a", "succeeded", 0, False])
+
+    def test_a_crash_while_the_filter_finishes_does_not_repeat_the_job(self) -> None:
+        kill_at_one_blow(self.finishing("--rerun").pid)
+        self.ends(self.machine("b", "--rerun"), 0)
+        self.assertEqual((self.runs(), self.last_run()), (["a"], ["a", "succeeded", 0, False]))
 
     def test_the_advice_for_a_hanging_job_needs_no_permission(self) -> None:
         """The Role in docs/jobs.md forbids `resign`."""

@@ -512,8 +512,6 @@ struct elector_orders elector_on_message(struct elector *x, const struct supervi
     case SUPERVISOR_CMD_EXITED: /* the leader renews the lease until the whole process tree has ended */
         x->has_exited = true;
         vitals_end(&x->vitals);
-        if (m->wait_status == 0)
-            x->orders.remarks |= ELECTOR_LEFT_BEHIND;
         break;
     default:
         break;

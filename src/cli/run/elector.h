@@ -51,9 +51,8 @@ enum elector_check_order { ELECTOR_CHECK_SAME = 0, ELECTOR_CHECK_BEGIN, ELECTOR_
 enum elector_remark {
     ELECTOR_STOOD_STILL = 1 << 0,            /* the lease has expired by the hardware clock */
     ELECTOR_BASE_FORBIDDEN = 1 << 1,         /* slot 0 goes on without the lock of its base group */
-    ELECTOR_LEFT_BEHIND = 1 << 2,            /* CMD has exited with status 0, but its descendants live */
-    ELECTOR_BEGINS_TO_WORK = 1 << 3,         /* with --once-every, this run may replace one that has not recorded its end */
-    ELECTOR_SURVIVOR_WITHOUT_LEASE = 1 << 4, /* the lease of work that cannot be killed is no longer renewed */
+    ELECTOR_BEGINS_TO_WORK = 1 << 2,         /* with --once-every, this run may replace one that has not recorded its end */
+    ELECTOR_SURVIVOR_WITHOUT_LEASE = 1 << 3, /* the lease of work that cannot be killed is no longer renewed */
 };
 
 /* All zero: nothing to do. Carry them out from top to bottom, so that no output delays the keeper. */

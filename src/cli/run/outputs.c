@@ -71,8 +71,6 @@ void outputs_on_remarks(const struct outputs *o, unsigned remarks)
                 "the API server forbids the lock %s, so --slots does not see candidates without --slots: there can be one worker too many "
                 "while you change between the two; add \"%s\" to the resourceNames of the Role, and restart",
                 base_group, base_group);
-    if (remarks & ELECTOR_LEFT_BEHIND)
-        cli_log("run", "stopping processes that the worker left behind: a daemon must stay in the foreground");
     if (remarks & ELECTOR_SURVIVOR_WITHOUT_LEASE)
         cli_log("run", "leasehold may not kill the worker, and no longer renews the lease: kill it, or two workers can run");
     if (remarks & ELECTOR_BEGINS_TO_WORK)

@@ -187,7 +187,7 @@ static void the_lease_is_kept_for_descendants(void **state)
     start(b, "g");
     pass(5 * S);
     EXPECT_TRACE(a, "exited");
-    EXPECT(a->elector.withholds_label && (a->remarks & ELECTOR_LEFT_BEHIND));
+    EXPECT(a->elector.withholds_label);
     pass(2 * S);
     EXPECT(has_exited(a, 0) && works(b));
 }

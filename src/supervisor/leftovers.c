@@ -1,0 +1,90 @@
+#include "supervisor/leftovers.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <unistd.h>
+
+#include "base/proc.h"
+
+/* WINCH has no effect without a handler. */
+static bool ignores(const struct leftovers *l, const struct tree_process *p)
+{
+    bool needs_handler = l->signal == SIGWINCH;
+    uint64_t mask;
+    if (!proc_read_status(l->proc_fd, p->pid, needs_handler ? "\nSigCgt:" : "\nSigIgn:", 16, &mask))
+        return true; /* it has just ended */
+
+    bool is_in_mask = mask >> (l->signal - 1) & 1;
+    return needs_handler ? !is_in_mask : is_in_mask;
+}
+
+static bool was_reached(const struct leftovers *l, const struct tree_process *p)
+{
+    for (size_t i = 0; i < l->count; i++)
+        if (l->reached[i].pid == p->pid && l->reached[i].start == p->start)
+            return true;
+    return false;
+}
+
+static void remember(struct leftovers *l, const struct tree_process *p)
+{
+    if (l->count < LEFTOVERS_REACHED_MAX && !ignores(l, p))
+        l->reached[l->count++] = *p;
+}
+
+static void remember_member(void *leftovers, const struct tree_process *p)
+{
+    struct leftovers *l = leftovers;
+    if (p->group == l->group)
+        remember(l, p);
+}
+
+void leftovers_note_group(struct leftovers *l)
+{
+    l->count = 0;
+    tree_visit(l->proc_fd, getpid(), remember_member, l);
+}
+
+/* A program can ignore the signal because it has got it already, and is saving. */
+static void judge(void *leftovers, const struct tree_process *p)
+{
+    struct leftovers *l = leftovers;
+    if (p->alive && (!ignores(l, p) || was_reached(l, p)))
+        l->all_ignore = false;
+}
+
+static void signal_if_due(void *leftovers, const struct tree_process *p)
+{
+    struct leftovers *l = leftovers;
+    bool is_spared = l->spares_group && p->group == l->group;
+    if (!p->alive || is_spared || was_reached(l, p))
+        return;
+
+    remember(l, p);
+    tree_signal_process(l->proc_fd, p, l->signal);
+}
+
+static bool signal_all_due(struct leftovers *l)
+{
+    size_t before = l->count;
+    if (tree_visit(l->proc_fd, getpid(), signal_if_due, l) < 0)
+        tree_signal(l->proc_fd, getpid(), NULL, l->signal); /* a second signal is better than none */
+    return l->count > before;
+}
+
+bool leftovers_signal(struct leftovers *l, bool job_has_exited)
+{
+    l->spares_group = job_has_exited && (kill(-l->group, 0) == 0 || errno != ESRCH);
+    l->all_ignore = l->signal != SIGTERM;
+    if (tree_visit(l->proc_fd, getpid(), judge, l) < 0)
+        l->all_ignore = false;
+    return signal_all_due(l);
+}
+
+bool leftovers_signal_late(struct leftovers *l)
+{
+    if (l->all_ignore)
+        l->signal = SIGTERM;
+    l->spares_group = l->all_ignore = false;
+    return signal_all_due(l);
+}

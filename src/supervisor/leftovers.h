@@ -1,0 +1,31 @@
+/* Asks the processes to stop that are left when CMD has ended. Each gets the stop signal once. In two cases a *late signal* follows:
+ * - A job has exited. Its process group has the filters of its output, which must finish. So this group gets the stop signal late.
+ * - All processes ignore the stop signal, as the commands that a shell starts with & ignore INT and QUIT. They get TERM.
+ *
+ * Not here: when the late signal is due (keeper.c), and the kill, which depends on none of this (sweep.h). */
+#ifndef LEASEHOLD_SUPERVISOR_LEFTOVERS_H
+#define LEASEHOLD_SUPERVISOR_LEFTOVERS_H
+
+#include "supervisor/tree.h"
+
+enum { LEFTOVERS_REACHED_MAX = 1024 }; /* further processes are not remembered, and can get the signal twice */
+
+/* The caller sets the first three fields when CMD starts. */
+struct leftovers {
+    int proc_fd;
+    int signal;
+    pid_t group;       /* of CMD */
+    bool spares_group; /* until the late signal */
+    bool all_ignore;   /* the late signal is TERM */
+    size_t count;
+    struct tree_process reached[LEFTOVERS_REACHED_MAX]; /* they have got the signal, and did not ignore it */
+};
+
+/* Call this just before CMD's whole process group gets the stop signal. */
+void leftovers_note_group(struct leftovers *l);
+
+/* Signal the caller's descendants when CMD has ended, and when the late signal is due. Both return true if they have reached one. */
+bool leftovers_signal(struct leftovers *l, bool job_has_exited);
+bool leftovers_signal_late(struct leftovers *l);
+
+#endif
