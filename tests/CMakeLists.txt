@@ -6,8 +6,10 @@ foreach(function clock_gettime timer_create timer_settime timerfd_create timerfd
   target_link_options(test_machine INTERFACE -Wl,--wrap=${function})
 endforeach()
 
-# tests/e2e/supervisor_fake.c puts faults into these functions; mutants of the supervisor are built from it, too.
-set(supervisor_fake_wraps -Wl,--wrap=cgroup_fork,--wrap=tree_signal_quick,--wrap=kill_timer_arm)
+# tests/e2e/supervisor_puppet.c replaces these functions; mutants of the supervisor are built from it, too.
+set(supervisor_puppet_wraps clock_gettime timer_settime timerfd_settime thread_start prctl tether_open tree_signal_child kill
+  tree_signal_quick tree_signal freeze_work freeze_thaw cgroup_fork)
+list(TRANSFORM supervisor_puppet_wraps PREPEND -Wl,--wrap=)
 
 # What is broken on purpose proves nothing under a sanitizer.
 if(LEASEHOLD_SANITIZE OR LEASEHOLD_COVERAGE)

@@ -1,6 +1,8 @@
 """`leasehold release`: the lease of a candidate that was killed ends with it, and nobody else's does."""
 from __future__ import annotations
 
+import contextlib
+import http.client
 import json
 import os
 import pathlib
@@ -13,8 +15,10 @@ import urllib.request
 from typing import Any
 
 import pytest
-from e2e.cli_world import BUILD, LEASEHOLD, STAMPER, Workers, cpu_seconds
-from support.process import is_alive, kill_at_one_blow, tree_of, wait_for
+from e2e import cli_long_wait
+from e2e.cli_world import BUILD, LEASEHOLD, STAMPER, Workers, cpu_seconds, kubeconfig_for, strange_server
+from support.cgroups import new_cgroup, remove_cgroup
+from support.process import is_alive, kill_at_one_blow, signal_all, tree_of, wait_for
 from support.terms import assert_released, watch_after
 
 # So long that whoever works within a test's patience has not waited for it.
@@ -32,20 +36,6 @@ CAN_UNSHARE = subprocess.run([*IN_CONTAINER, "true"], capture_output=True).retur
 
 def boot_ns() -> int:
     return time.clock_gettime_ns(time.CLOCK_BOOTTIME)
-
-
-def new_cgroup(name: str) -> pathlib.Path | None:
-    """An empty cgroup of the v2 hierarchy, where this user may make one."""
-    mounts = [line.split() for line in pathlib.Path("/proc/self/mountinfo").read_text().splitlines() if " - cgroup2 " in line]
-    own = next(line[3:] for line in pathlib.Path("/proc/self/cgroup").read_text().splitlines() if line.startswith("0::"))
-    for mount in mounts:
-        folder = pathlib.Path(mount[4], os.path.relpath(own, mount[3]), name)
-        try:
-            folder.mkdir()
-            return folder
-        except OSError:
-            continue
-    return None
 
 
 class Release(Workers):
@@ -317,7 +307,40 @@ class Release(Workers):
             self.forget("a")
             self.forget("b")
 
+    def seconds_to_release(self, *flags: object) -> float:
+        began = time.monotonic()
+        result = self.leasehold("release", "g", *flags)
+        self.assertEqual((result.returncode, self.holder()), (0, ""), result.stderr)
+        return time.monotonic() - began
+
+    def test_a_declaration_waits_for_a_renewal(self) -> None:
+        self.die(self.leads("a"))
+        self.assertGreater(self.seconds_to_release("--holder-is-dead", "a"), 10, "a living holder had no time to renew")
+
+    def test_a_declaration_waits_for_the_promises_of_the_heirs(self) -> None:
+        """Their lease is 3 s. It follows a look of 1 s, a silent watch of 2 s, and 1 s until they learn of the request."""
+        record = cli_long_wait.record("a")
+        self.put_lease("g", record["spec"], record["metadata"]["annotations"])
+        self.assertGreater(self.seconds_to_release("--holder-is-dead", "a"), 7, "the leader may still work by their promises")
+
     # ---- what is left alone ----
+
+    def test_a_container_has_time_to_die(self) -> None:
+        """A busy machine can make any try slow, so there are several."""
+        if not CAN_UNSHARE:
+            self.skipTest("this user may not make a PID namespace")
+        for _ in range(3):
+            self.die(self.leads("a", prefix=IN_CONTAINER))
+            wait_for(self.is_lock_free, "the local lock to be free")
+            self.assertGreater(self.seconds_to_release("--local-lock", self.lock), 0.5, "the kill margin was not awaited")
+            self.forget("a")
+
+    def test_nothing_while_a_daemon_of_the_worker_holds_the_local_lock(self) -> None:
+        first = self.leads("a", command=("sh", "-c", 'setsid "$@" & wait', "sh", STAMPER, self.folder / "a.stamps"))
+        _, daemon = self.works("a")
+        self.addCleanup(signal_all, [daemon], signal.SIGKILL)
+        self.die(first, but=(daemon,))
+        self.once(5, "is held", DECLARED)
 
     def test_the_end_of_a_sidecar_proves_nothing(self) -> None:
         """The programs that rely on it are in other containers. Only the next sidecar, on which they rely then, need not wait."""
@@ -364,7 +387,7 @@ class Release(Workers):
         cgroup = new_cgroup(f"leasehold-test-{os.getpid()}")
         if not cgroup:
             self.skipTest("this user may not make a cgroup")
-        self.addCleanup(self.remove, cgroup)
+        self.addCleanup(remove_cgroup, cgroup)
         inside = ("sh", "-c", 'echo $$ >"$0"/cgroup.procs && exec "$@"', cgroup)
         child = self.folder / "child.stamps"
         first = self.stand("a", "--local-lock", self.lock, prefix=inside, command=("sh", "-c", 'setsid "$@" & wait', "sh", *WITHOUT_DESCRIPTORS, STAMPER, child))
@@ -386,7 +409,7 @@ class Release(Workers):
         cgroup = new_cgroup(name)
         if not cgroup:
             return self.skipTest("this user may not make a cgroup")
-        self.addCleanup(self.remove, cgroup)
+        self.addCleanup(remove_cgroup, cgroup)
         control = cgroup / ".control"  # where systemd puts the command if the unit has Delegate=yes
         control.mkdir()
         unit = (pathlib.Path(__file__).parents[2] / "deploy/leasehold@.service").read_text()
@@ -403,18 +426,6 @@ class Release(Workers):
             self.assert_says(words, result.stderr)
             self.assertEqual((result.returncode, self.holder()), (code, holder))
             self.end(left)
-
-    @staticmethod
-    def remove(cgroup: pathlib.Path) -> None:
-        """Also what `run` has made in it. The killed processes leave it a moment later."""
-        def gone() -> bool:
-            for folder in [*(p for p in cgroup.iterdir() if p.is_dir()), cgroup]:
-                try:
-                    folder.rmdir()
-                except OSError:
-                    return False
-            return True
-        wait_for(gone, "the cgroup to be empty")
 
     def test_the_releaser_ends_while_its_file_changes(self) -> None:
         """Its second thread runs until the process exits, so it must not use what `main` frees. AddressSanitizer reports that."""
@@ -434,20 +445,27 @@ class Release(Workers):
             self.assertEqual(self.object(lock), before)
             self.forget("a")
 
-    @pytest.mark.timed
     def test_nothing_when_another_process_takes_the_lock_meanwhile(self) -> None:
-        """Between the read and the write of the release."""
+        """Between the read and the write of the release. A proxy takes the lock before it passes the write on."""
+        taken: dict[str, Any] = {}
+
+        def pass_on(handler: Any) -> None:
+            body = handler.rfile.read(int(handler.headers.get("Content-Length", 0)))
+            if body and lock not in taken:
+                taken[lock] = self.take_by_hand("x", lock)
+            with contextlib.closing(http.client.HTTPConnection(self.url.removeprefix("http://"))) as server:
+                server.request(handler.command, handler.path, body or None, {"Content-Type": "application/json"})
+                answer = server.getresponse()
+                handler.say(answer.status, "application/json", answer.read())
+        proxy = strange_server(pass_on)
+        self.addCleanup(proxy.shutdown)
+
         for lock in reversed(LOCKS):
             self.die(self.leads("a", "--lock", lock))
-            self.fault(action="delay", ms=1500, verb="update", user_agent="releaser")
-            releaser = self.spawn(LEASEHOLD, "release", "g", "--local-lock", self.lock, "--lock", lock, "--user-agent", "releaser", DECLARED,
-                                  stderr=subprocess.PIPE, text=True)
-            wait_for(lambda: self.hits() == 1, "the release to be under way")
-            before = self.take_by_hand("x", lock)
-            said = releaser.communicate(timeout=60)[1]
-            self.assertEqual(self.object(lock), before, "the release was written over the record of x")
+            kubeconfig = kubeconfig_for(self.folder, proxy.server_port)
+            said = self.leasehold("release", "g", "--local-lock", self.lock, "--lock", lock, "--kubeconfig", kubeconfig, DECLARED).stderr
+            self.assertEqual(self.object(lock), taken.get(lock), f"the release was written over the record of x: {said}")
             self.assertIn("nothing to release: x holds g", said)
-            self.request("DELETE", "/leasehold/faults")
             self.forget("a")
 
     def test_a_late_write_of_the_dead_does_no_harm(self) -> None:

@@ -248,10 +248,11 @@ class Run(Workers):
     def test_the_keeper_is_locked_within_the_usual_limit(self):
         """8 MiB, and without the right to lock more."""
         limited = ["prlimit", "--memlock=8388608", *(["setpriv", "--bounding-set=-ipc_lock"] if os.getuid() == 0 else [])]
-        process = self.spawn(*limited, LEASEHOLD, "run", "g", "--", "sleep", "60")
-        keeper = wait_for(lambda: next((p for p in tree_of(process.pid) if name_of(p) == "keeper"), None), "the keeper")
-        locked = lambda: int(pathlib.Path(f"/proc/{keeper}/status").read_text().split("VmLck:")[1].split()[0])  # noqa: E731
-        wait_for(lambda: locked() > 1024, "its memory to be locked (KiB)")
+        process = self.spawn(*limited, LEASEHOLD, "run", "g", "--", STAMPER, self.folder / "a.stamps")
+        self.works("a")
+        keeper = next(pid for pid in tree_of(process.pid) if name_of(pid) == "keeper")
+        locked = int(pathlib.Path(f"/proc/{keeper}/status").read_text().split("VmLck:")[1].split()[0])
+        self.assertGreater(locked, 1024, "locked memory in KiB")
 
     def test_a_full_disk_for_events_does_not_stop_the_worker(self):
         result = self.leasehold("run", "g", "--events", "/dev/full", "--", "true")

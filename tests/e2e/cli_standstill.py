@@ -8,8 +8,6 @@ import pytest
 from e2e.cli_world import LEASEHOLD, STAMPER, Workers
 from support.process import is_alive, wait_for
 
-pytestmark = pytest.mark.timed
-
 WITH_CLOCK = ("unshare", "--map-root-user", "--mount", "sh", "-c", 'mount --bind "$0" /sys/class && exec "$@"')
 
 
@@ -44,15 +42,16 @@ class Standstill(Workers):
         wait_for(lambda: "answers 503" in self.log.read_text(), "the outage")
 
     def test_an_expired_lease_ends_the_work(self) -> None:
-        worker = self.lead()
+        worker = self.lead(*self.times)
         self.outage()
-        self.set_clock(16)
+        self.set_clock(601)
         wait_for(lambda: "the worker was ended" in self.log.read_text(), "the end of the worker")
         self.assertIn("killed the worker", self.log.read_text())
         wait_for(lambda: "probably paused" in self.log.read_text(), "the cause")  # the elector logs it after it has ordered the kill
         self.request("DELETE", "/leasehold/faults")
         self.assertNotEqual(self.works("a", self.stamps("a")[-1][0])[1], worker)
 
+    @pytest.mark.timed
     def test_a_clock_that_is_set_or_a_short_pause_costs_nothing(self) -> None:
         worker = self.lead("--lease-duration", "60s", "--renew-deadline", "40s", "--renew-interval", "2s")
         self.set_clock(3600)

@@ -126,27 +126,27 @@ function(trace_mutation name module test)
   set_tests_properties(sim/mutation/${name} PROPERTIES TIMEOUT 180 LABELS sim)
 endfunction()
 
-# run_mutation(NAME TEST): caught by the test of that name in tests/e2e/supervisor_runs.py, on real processes.
-function(run_mutation name test)
-  mutant(${name} tests/e2e/supervisor_fake.c module_supervisor ${supervisor_fake_wraps})
+# caught_by_run(NAME PROGRAM FILE TEST): with the mutant as that program of the build, this test of tests/e2e/FILE fails.
+function(caught_by_run name program file test)
   set(folder ${CMAKE_CURRENT_BINARY_DIR}/mutants/${name}/run)
-  set_target_properties(mutant_${name} PROPERTIES OUTPUT_NAME supervisor_fake RUNTIME_OUTPUT_DIRECTORY ${folder})
+  set_target_properties(mutant_${name} PROPERTIES OUTPUT_NAME ${program} RUNTIME_OUTPUT_DIRECTORY ${folder})
   add_custom_command(TARGET mutant_${name} POST_BUILD COMMAND ${CMAKE_COMMAND} -E create_symlink $<TARGET_FILE:stamper> ${folder}/stamper)
-  add_test(NAME sim/mutation/${name}
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/caught_by_run.sh ${folder} ${PROJECT_SOURCE_DIR}/tests/e2e/supervisor_runs.py ${test})
+  add_test(NAME sim/mutation/${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/caught_by_run.sh ${folder} ${PROJECT_SOURCE_DIR}/tests/e2e/${file} ${test})
   set_tests_properties(sim/mutation/${name} PROPERTIES TIMEOUT 180 LABELS "sim;timed")
+endfunction()
+
+# puppet_mutation(NAME PART TEST): caught by the test of that name in tests/e2e/supervisor_PART.py, on real processes.
+function(puppet_mutation name part test)
+  mutant(${name} tests/e2e/supervisor_puppet.c module_supervisor ${supervisor_puppet_wraps})
+  caught_by_run(${name} supervisor_puppet supervisor_${part}.py ${test})
+  set_tests_properties(sim/mutation/${name} PROPERTIES ENVIRONMENT PUPPET_PATIENCE_S=3)
 endfunction()
 
 # cli_mutation(NAME PART TEST): caught by the test of that name in tests/e2e/cli_PART.py.
 function(cli_mutation name part test)
   mutant(${name} src/cli/main.c module_cli)
   target_link_libraries(mutant_${name} PRIVATE leasehold_commit)
-  set(folder ${CMAKE_CURRENT_BINARY_DIR}/mutants/${name}/run)
-  set_target_properties(mutant_${name} PROPERTIES OUTPUT_NAME leasehold RUNTIME_OUTPUT_DIRECTORY ${folder})
-  add_custom_command(TARGET mutant_${name} POST_BUILD COMMAND ${CMAKE_COMMAND} -E create_symlink $<TARGET_FILE:stamper> ${folder}/stamper)
-  add_test(NAME sim/mutation/${name}
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/caught_by_run.sh ${folder} ${PROJECT_SOURCE_DIR}/tests/e2e/cli_${part}.py ${test})
-  set_tests_properties(sim/mutation/${name} PROPERTIES TIMEOUT 180 LABELS "sim;timed")
+  caught_by_run(${name} leasehold cli_${part}.py ${test})
 endfunction()
 
 if(NOT LEASEHOLD_MUTANTS)

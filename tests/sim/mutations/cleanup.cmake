@@ -1,2 +1,2 @@
 # The time of --cleanup.
-cli_mutation(cleanup_after_the_lease cleanup before_another_candidate)
+trace_mutation(cleanup_after_the_lease cli run_config)

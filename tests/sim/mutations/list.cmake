@@ -29,7 +29,6 @@ trace_mutation(local_lock_held_is_free io local_lock)
 trace_mutation(terms_clock_first service_state terms)
 trace_mutation(terms_torn service_state terms)
 trace_mutation(http_receipt_at_dispatch http http harness.c)
-run_mutation(keeper_sees_the_child_only leftovers)
 # The kernel's timer of a process that leads through the library.
 foreach(name first_process_timer_ignored fence_not_armed fence_not_moved fence_left_armed)
   trace_mutation(${name} library fence world.c)

@@ -1,8 +1,4 @@
 # A worker that Leasehold may not signal.
-cli_mutation(signal_keeps_own_user reach dead_before_the_next)
-cli_mutation(container_outlives_refusal reach container_ends)
-cli_mutation(keeper_stays_in_container reach container_ends_before)
-cli_mutation(survivor_loses_lease reach survivor_keeps_the_lease)
-cli_mutation(survivor_not_renewed_after_outage reach after_each_outage)
+trace_mutation(survivor_not_renewed_after_outage run stories)
 trace_mutation(signal_as_root supervisor reach)
 target_link_options(mutant_signal_as_root PRIVATE $<TARGET_PROPERTY:test_supervisor_reach,LINK_OPTIONS>)

@@ -57,6 +57,15 @@ static void one_group_has_the_defaults(void **state)
     assert_null(c.events);
 }
 
+static void the_work_is_killed_in_time_for_the_cleanup(void **state)
+{
+    (void)state;
+    assert_int_equal(read_words("g"), 0);
+    int64_t usual_ns = c.election.kill_margin_ns;
+    assert_int_equal(read_words("g --cleanup=true --cleanup-timeout=2s"), 0);
+    assert_int_equal(c.election.kill_margin_ns, usual_ns + 2 * NS_PER_S);
+}
+
 static void slots_need_the_base_group_unless_it_has_the_same_lock(void **state)
 {
     (void)state;
@@ -188,6 +197,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(one_group_has_the_defaults, forget),
+        cmocka_unit_test_teardown(the_work_is_killed_in_time_for_the_cleanup, forget),
         cmocka_unit_test_teardown(slots_need_the_base_group_unless_it_has_the_same_lock, forget),
         cmocka_unit_test_teardown(one_of_has_a_limit, forget),
         cmocka_unit_test_teardown(pausing_shortens_only_the_stop_timeout_of_the_election, forget),

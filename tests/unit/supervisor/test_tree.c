@@ -120,6 +120,20 @@ static void descendants_are_found_at_every_depth(void **unused)
     close(proc_fd);
 }
 
+static void a_process_that_has_reused_a_pid_gets_no_signal(void **unused)
+{
+    pid_t pid;
+    int proc_fd = tree_open(), status = 0;
+
+    (void)unused;
+    start_chain(0, false, &pid);
+    tree_signal_process(proc_fd, &(struct tree_process){ .pid = pid, .start = 1, .alive = true }, SIGKILL);
+    kill(pid, SIGTERM);
+    assert_int_equal(waitpid(pid, &status, 0), pid);
+    assert_int_equal(WTERMSIG(status), SIGTERM);
+    close(proc_fd);
+}
+
 static void the_quick_look_finds_them_too(void **unused)
 {
     pid_t pids[6], others[2];
@@ -324,6 +338,7 @@ int main(void)
         cmocka_unit_test(a_machine_with_too_many_processes_is_reported),
         cmocka_unit_test(a_process_that_ends_while_it_is_read_has_no_threads),
         cmocka_unit_test(the_order_of_the_listing_does_not_matter),
+        cmocka_unit_test(a_process_that_has_reused_a_pid_gets_no_signal),
     };
     prctl(PR_SET_CHILD_SUBREAPER, 1);
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,241 @@
+"""The processes that are left when CMD has ended: which signal each gets, and when. Unless a test moves the clock, no timeout helps."""
+import contextlib
+import signal
+import sys
+import time
+
+import pytest
+from e2e.puppet_world import DRAIN_TIMEOUT, MS, STOP_TIMEOUT, Puppet, S
+from support.process import is_alive, tree_of
+
+# It saves after its first signal, and needs the file `go` for that. Its argument changes how it behaves.
+PROGRAM = """
+import os, signal, subprocess, sys, time
+def say(text):
+    os.write(1, f"{text}\\n".encode())
+def await_file(name):
+    while not os.path.exists(name):
+        time.sleep(0.01)
+def on_signal(number, _):
+    if kind == "shields":
+        signal.signal(number, signal.SIG_IGN)
+    say("got " + signal.Signals(number).name)
+    open("got", "w").close()
+
+kind = "".join(sys.argv[1:])
+for number in (signal.SIGTERM,) if kind in ("helper", "wrapper") else (signal.SIGTERM, signal.SIGQUIT, signal.SIGWINCH):
+    signal.signal(number, (lambda *_: None) if kind == "wrapper" else on_signal)
+if kind == "wrapper":
+    sys.exit(subprocess.call([sys.executable, "-S", "program.py"]))
+if kind == "daemon":
+    os.setsid()
+if kind == "with-helper":
+    subprocess.Popen(["sh", "-c", "until [ -e go ]; do sleep 0.01; done; sleep 600; :"])
+open("ready", "w").close()
+await_file("got")
+if kind == "saver":
+    subprocess.Popen(["sh", "-c", "until [ -e go ]; do sleep 0.01; done; echo saved"])
+else:
+    await_file("go")
+    say("saved")
+"""
+RUN = f"{sys.executable} -S program.py"
+AFTER_READY = "until [ -e ready ]; do sleep 0.01; done"
+AFTER_SIGNAL = "until [ -e got ]; do sleep 0.01; done"
+QUIT, WINCH = (f"stop-signal={int(number)}" for number in (signal.SIGQUIT, signal.SIGWINCH))
+LEFT_BEHIND = "a daemon must stay in the foreground"
+
+
+@contextlib.contextmanager
+def script(text, *words, lease=None):
+    """A worker whose program is ready."""
+    with Puppet(*words, worker=("sh", "-c", f"echo $$ >cmd; {text}")) as run:
+        (run.folder / "program.py").write_text(PROGRAM)
+        (run.folder / "trap.sh").write_text(f"trap 'echo cleaning up' TERM\n{RUN}\necho ended\n")
+        (run.folder / "ignore.sh").write_text(f"trap '' TERM QUIT\n{RUN}\necho ended\n")
+        run.start(lease and run.now + lease)
+        run.wait("the program", (run.folder / "ready").exists)
+        yield run
+
+
+def await_end_of_cmd(run):
+    cmd = int((run.folder / "cmd").read_text())
+    run.wait("the end of CMD", lambda: not is_alive(cmd))
+    run.settle()
+
+
+def signals(run):
+    return [line.removeprefix("got SIG") for line in run.log().splitlines() if line.startswith("got SIG")]
+
+
+def assert_saves(run, wanted, outcome):
+    (run.folder / "go").touch()
+    run.hears(outcome)
+    assert signals(run) == [wanted] and "saved" in run.log(), f"the program must get {wanted} once, and save: {run.log()!r}"
+
+
+def assert_signal_comes_at(run, at):
+    run.move_to(at - 1)
+    run.settle()
+    time.sleep(0.1)  # time for the program to report one that has come too early
+    assert not signals(run), "the signal has come too early"
+    run.move_to(at)
+    run.wait("the signal", lambda: signals(run))
+
+
+# ---- each process gets the stop signal once, without a delay ----
+
+SHAPES = {
+    "a_second_script_with_a_trap": ("sh trap.sh; :", (), "TERM"),
+    "a_second_script_that_ignores_term": ("sh ignore.sh; :", (), "TERM"),
+    "a_second_script_that_ignores_quit": ("trap 'exit 131' QUIT; sh ignore.sh & wait", (QUIT,), "QUIT"),
+    "a_wrapper_that_handles_term_and_only_waits": (f"{RUN} wrapper; :", (), "TERM"),
+    "a_script_that_exits_with_0_on_quit": (f"trap 'exit 0' QUIT; {RUN} & wait", (QUIT,), "QUIT"),
+    "a_program_that_handles_winch": (f"trap 'exit 0' WINCH; {RUN} & wait", (WINCH,), "WINCH"),
+    "a_save_in_a_process_that_outlives_the_program": (f"{RUN} saver; :", (), "TERM"),
+    "a_helper_that_starts_a_process_while_the_program_saves": (f"{RUN} with-helper; :", (), "TERM"),
+    "more_orphans_than_are_remembered": (f"for i in $(seq 1100); do sleep 600 & done; {RUN}; :", (), "TERM"),
+    "signal_group_and_a_program_behind_a_script": (f"trap '{AFTER_SIGNAL}; exit' TERM; {RUN} & wait", ("signal-group",), "TERM"),
+    "signal_group_and_a_daemon": (f"{RUN} daemon & wait", ("signal-group",), "TERM"),
+}
+
+
+@pytest.mark.parametrize(("text", "words", "wanted"), [pytest.param(*shape, id=name) for name, shape in SHAPES.items()])
+def test_it_saves(text, words, wanted):
+    with script(text, *words) as run:
+        run.send("handover")
+        await_end_of_cmd(run)
+        assert_saves(run, wanted, "stopped")
+
+
+def test_a_forwarded_stop_signal_counts():
+    with script(f"trap '{AFTER_SIGNAL}; exit' QUIT; {RUN} & wait", "signal-group", QUIT) as run:
+        run.process.send_signal(signal.SIGQUIT)
+        run.hears("exited")
+        assert_saves(run, "QUIT", "ended")
+
+
+def test_a_process_that_began_after_the_signal_to_the_group_gets_its_own():
+    with script(f"trap 'rm ready; {RUN} & {AFTER_READY}; exit' TERM; : >ready; while :; do sleep 0.01; done", "signal-group") as run:
+        run.send("handover")
+        await_end_of_cmd(run)
+        assert_saves(run, "TERM", "stopped")
+
+
+@pytest.mark.parametrize("words", [(), ("signal-group",)], ids=["cmd", "signal_group"])
+def test_a_program_that_shields_its_save_gets_no_term(words):
+    """It ignores the stop signal only because it has got it."""
+    with script(f"trap '{AFTER_SIGNAL if words else ':'}; exit' QUIT; {RUN} shields & wait", QUIT, *words) as run:
+        run.send("handover")
+        await_end_of_cmd(run)
+        run.wait("the signal", lambda: signals(run))
+        run.move_to(run.now + DRAIN_TIMEOUT - 1)
+        run.settle()
+        assert_saves(run, "QUIT", "stopped")
+
+
+# ---- helpers that ignore the stop signal ----
+
+def with_helper(name):
+    """The shell makes the helper ignore QUIT."""
+    return f"trap 'exit 0' {name}; {RUN} helper & wait"
+
+
+@pytest.mark.parametrize(("name", "words"), [("QUIT", (QUIT,)), ("WINCH", (WINCH,)), ("QUIT", (QUIT, "signal-group"))], ids=["quit", "winch", "signal_group"])
+def test_a_helper_gets_term_after_the_stop_timeout(name, words):
+    with script(with_helper(name), *words) as run:
+        run.send("handover")
+        await_end_of_cmd(run)
+        assert_signal_comes_at(run, run.now + STOP_TIMEOUT)
+        assert_saves(run, "TERM", "stopped")
+
+
+@pytest.mark.parametrize(("order", "lease"), [("loss", None), ("handover", STOP_TIMEOUT + 150 * MS)], ids=["stop_timeout", "lease"])
+def test_a_helper_gets_term_halfway_to_the_kill(order, lease):
+    with script(with_helper("QUIT"), QUIT, lease=lease) as run:
+        run.send(order)
+        await_end_of_cmd(run)
+        assert_signal_comes_at(run, run.now + STOP_TIMEOUT // 2)
+        assert_saves(run, "TERM", "stopped")
+
+
+def test_a_helper_that_ignores_term_too_keeps_the_drain_timeout():
+    with script("trap 'exit 0' QUIT; (trap '' TERM; : >ready; exec sleep 600) & wait", QUIT) as run:
+        run.send("handover")
+        await_end_of_cmd(run)
+        end = run.now + DRAIN_TIMEOUT
+        run.move_to(end - 1)
+        run.settle()
+        assert len(tree_of(run.family["keeper"])) == 2, "the helper was killed early"
+        run.move_to(end)
+        run.hears("killed")
+
+
+# ---- jobs ----
+
+@pytest.mark.parametrize("status", [0, 3])
+def test_the_filter_of_a_job_finishes(status):
+    with script(f"(: >ready; until [ -e go ]; do sleep 0.01; done; echo saved) & exit {status}", "once") as run:
+        run.hears("exited")
+        run.send("handover")
+        run.move_to(run.now + STOP_TIMEOUT - 1)
+        run.settle()
+        (run.folder / "go").touch()
+        run.hears("ended")
+        run.send("done")
+        assert run.wait("the end of the run", lambda: run.process.poll() is not None) and run.process.returncode == status, run.log()
+        assert run.log() == "saved\n", f"the filter was cut, or cron sends a mail: {run.log()!r}"
+
+
+def test_the_group_of_a_job_gets_the_stop_signal_late_and_then_has_its_time_to_stop():
+    with script(f"{RUN} & {AFTER_READY}", "once") as run:
+        run.hears("exited")
+        end = run.now + 2 * STOP_TIMEOUT
+        assert_signal_comes_at(run, run.now + STOP_TIMEOUT)
+        run.wait("the warning", lambda: LEFT_BEHIND in run.log())
+        run.move_to(end - 1)
+        run.settle()
+        assert "ended" not in run.heard(), "the group was killed early"
+        run.move_to(end)
+        run.hears("ended")
+
+
+def test_the_group_of_a_job_does_not_outlast_the_lease():
+    with script(f"{RUN} & {AFTER_READY}", "once", lease=3 * S) as run:
+        run.hears("exited")
+        end = run.now + 3 * S - 150 * MS
+        assert_signal_comes_at(run, (run.now + end) // 2)
+        run.move_to(end)
+        run.hears("ended")
+
+
+def test_the_daemon_of_a_job_gets_one_signal_while_the_group_finishes():
+    with script(f"{RUN} daemon & {AFTER_READY}; sleep 600 &", "once") as run:
+        run.hears("exited")
+        run.wait("the signal", lambda: signals(run))
+        run.move_to(run.now + STOP_TIMEOUT)
+        run.settle()
+        assert_saves(run, "TERM", "ended")
+
+
+@pytest.mark.parametrize(("text", "words"), [
+    pytest.param(f"{RUN} daemon & {AFTER_READY}", ("once",), id="the_daemon_of_a_job"),
+    pytest.param(f"{RUN} & {AFTER_READY}; kill -9 $$", ("once",), id="the_child_of_a_killed_job"),
+    pytest.param(f"{RUN} & {AFTER_READY}", (), id="the_child_of_a_service"),
+])
+def test_no_time_to_finish_for(text, words):
+    with script(text, *words) as run:
+        run.hears("exited")
+        run.wait("the signal", lambda: signals(run))
+        run.send("handover")
+        run.move_to(run.now + STOP_TIMEOUT)
+        run.hears("ended")
+        run.send("start", run.now + 15 * S, term=2)
+        run.hears("stale")
+
+
+def test_a_job_that_was_stopped_has_no_time_to_finish():
+    with script(f"trap 'exit 0' TERM; {RUN} & wait", "once") as run:
+        run.send("handover")
+        await_end_of_cmd(run)
+        assert_saves(run, "TERM", "stopped")

@@ -1,0 +1,9 @@
+# The processes that are left when CMD has ended.
+puppet_mutation(leftover_gets_two_signals leftovers signal_group_and_a_program)
+puppet_mutation(leftover_of_group_gets_none leftovers began_after_the_signal)
+puppet_mutation(helper_gets_no_term leftovers after_the_stop_timeout[quit])
+puppet_mutation(helper_gets_term_with_the_kill leftovers halfway_to_the_kill[stop_timeout])
+puppet_mutation(shielded_save_gets_term leftovers shields_its_save_gets_no_term[signal_group])
+puppet_mutation(filter_of_job_is_cut leftovers filter_of_a_job_finishes)
+puppet_mutation(killed_job_has_time_to_finish leftovers the_child_of_a_killed_job)
+cli_mutation(job_is_recorded_late once_every recorded_while_its_filter)
