@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures which share of random mutants the tests of a module catch. Run it as root, in a build that has all tests.
+"""Measures which share of random mutants the gate's tests of a module catch. Run it as root with tests/python, in a build that has all tests.
 
 A mutant lacks one statement, or one clause of a condition. The same seed and the same sources give the same sample.
 A survivor is a question, not a fault: a test of another module may catch it, or the change may have no effect.
@@ -20,14 +20,17 @@ import sys
 import tempfile
 from collections.abc import Iterator
 
+from support.cgroups import can_cgroup, inside, private_cgroup
+
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 WALL_LIMIT_S = 400  # only a test that hangs reaches it
 CPU_LIMIT_S = 20  # for each process of a test
 
 LOOPBACK_UP = "import fcntl, socket, struct; fcntl.ioctl(socket.socket(), 0x8914, struct.pack('16sH22x', b'lo', 1))"  # SIOCSIFFLAGS, IFF_UP
+OWN_CGROUP_ONLY = "umount -Rl /sys/fs/cgroup; mount -t cgroup2 cgroup2 /sys/fs/cgroup"
 # A mutant may signal any process and write to any cgroup that it sees, or spin with a raised priority.
-ISOLATED = ["unshare", "--pid", "--fork", "--kill-child", "--mount-proc", "--net",
-            "sh", "-ec", f'umount -Rl /sys/fs/cgroup; {shlex.join([sys.executable, "-Sc", LOOPBACK_UP])}; "$@"; exit', "sh",
+ISOLATED = ["unshare", "--pid", "--fork", "--kill-child", "--mount-proc", "--net", "--cgroup",
+            "sh", "-ec", f'{OWN_CGROUP_ONLY}; {shlex.join([sys.executable, "-Sc", LOOPBACK_UP])}; "$@"; exit', "sh",
             "env", "--default-signal", "setpriv", "--bounding-set=-sys_nice",
             "prlimit", f"--cpu={CPU_LIMIT_S}:{CPU_LIMIT_S + 1}", "--core=0:", "--"]
 
@@ -35,11 +38,12 @@ ISOLATED = ["unshare", "--pid", "--fork", "--kill-child", "--mount-proc", "--net
 @dataclasses.dataclass(frozen=True)
 class Test:
     program: str  # its path in the build
-    pytest: tuple[str, ...] = ()  # the arguments, if pytest runs the program
-    only_for: str = ""  # an expensive test runs only for the mutants of this file
+    arguments: str = ""
+    pytest: str = ""  # the file, if its untimed tests run the program
+    only_for: str = ""  # an expensive test runs only for the mutants of these files, without their .c
 
     def __str__(self) -> str:
-        return self.pytest[0] if self.pytest else pathlib.Path(self.program).name
+        return self.pytest or f"{pathlib.Path(self.program).name} {self.arguments}".strip()
 
 
 def units(folder: str, *, last: tuple[str, ...] = (), without: tuple[str, ...] = ()) -> list[Test]:
@@ -48,15 +52,27 @@ def units(folder: str, *, last: tuple[str, ...] = (), without: tuple[str, ...] =
     return [Test(f"tests/unit/{folder}/test_{folder}_{name}") for name in ordered]
 
 
-# The tests of each module, the cheapest first. Long searches and tests that load the machine are left out.
+def cli(**only_for: str) -> list[Test]:
+    return [Test("leasehold", pytest=f"tests/e2e/cli_{name}.py", only_for=files) for name, files in only_for.items()]
+
+
+KEEPER = "keeper keeper_orders"
+# The tests of the gate that cover each module, the cheapest first.
 TESTS = {
-    "election": units("election", last=("rules", "outage", "writers")),
+    "election": [*units("election", last=("rules", "outage", "writers")),
+                 *(Test("proof/sim/leasehold-sim", arguments) for arguments in (
+                     "--seed 1 --runs 60", "--seed 50000 --runs 600 --depth core --authors", "--seed 20000 --runs 600 --depth core --shared",
+                     "--seed 70000 --runs 60 --depth core --outlive", "--seed 90000 --runs 60 --depth core --rollouts"))],
     "supervisor": [*units("supervisor", last=("tree",), without=("freeze", "machine")), Test("tests/test_supervisor_machine"),
-                   Test("tests/unit/supervisor/test_supervisor_freeze", only_for="freeze.c"),
-                   Test("supervisor_fake", ("tests/e2e/supervisor_runs.py", "-k", "not busy_worker"))],
+                   Test("tests/unit/cli/test_cli_log_event", only_for="log_event signals"),
+                   Test("tests/unit/supervisor/test_supervisor_freeze", only_for="freeze cgroup tree"),
+                   *(Test("supervisor_puppet", pytest=f"tests/e2e/supervisor_{name}.py") for name in ("deadlines", "kills", "leftovers")),
+                   *cli(run="", cleanup=f"{KEEPER} reaper watchdog", warm=f"{KEEPER} spawn", run_as="user spawn reaper tether",
+                        inherited="spawn priority reaper", reach="keeper_orders reach sweep tree", seccomp="filter platform reaper user")],
     "cli/run": [*(Test(f"tests/unit/cli/test_cli_{name}") for name in ("lease_set", "log_event", "run_config", "vitals")),
-                *units("run", last=("stories", "warm"), without=("lives", "seeds")),
-                Test("leasehold", ("tests/e2e/cli_run.py", "-m", "not timed"))],
+                *units("run", last=("stories", "warm", "seeds", "lives")),
+                *cli(run="", options="config flags run", once_every="once_every once_every_log config", log="log outage outputs run",
+                     check="check loop", vitals="vitals_runner loop outputs", status_file="outputs run", standstill="standstill loop")],
 }
 
 
@@ -142,7 +158,7 @@ class Build:
         """Returns the module's tests whose program contains the mutated file, as its debug information shows."""
         name = bytes(mutant.source.relative_to(ROOT))
         return [test for test in TESTS[mutant.module]
-                if test.only_for in ("", mutant.source.name) and name in (self.folder / test.program).read_bytes()]
+                if (not test.only_for or mutant.source.stem in test.only_for.split()) and name in (self.folder / test.program).read_bytes()]
 
     def compile(self, mutant: Mutant, out: pathlib.Path) -> None:
         (out / "mutant.c").write_text(mutant.text())
@@ -158,13 +174,13 @@ class Build:
 
 def run(test: Test, folder: pathlib.Path, case: str = "") -> tuple[str, str]:
     """Runs the test, or one case of it, with the program in `folder`. Returns the verdict, and the case of pytest that failed."""
-    command = [str(folder / pathlib.Path(test.program).name)]
+    command = [str(folder / pathlib.Path(test.program).name), *test.arguments.split()]
     if test.pytest:
-        command = ["tests/pytest", "-x", "-rf", "-p", "no:cacheprovider", *((case,) if case else test.pytest)]
-    with tempfile.TemporaryDirectory() as scratch, tempfile.TemporaryFile("w+", errors="replace") as output:
+        command = ["tests/pytest", "-x", "-rf", "-m", "not timed", case or test.pytest]
+    with private_cgroup() as cgroup, tempfile.TemporaryDirectory() as scratch, tempfile.TemporaryFile("w+", errors="replace") as output:
         os.chmod(scratch, 0o755)
-        environment = {**os.environ, "TEST_BUILD": str(folder), "TMPDIR": scratch, "CI": ""}  # without cgroups, some tests skip
-        with subprocess.Popen([*ISOLATED, *command], cwd=ROOT, env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output,
+        environment = {**os.environ, "TEST_BUILD": str(folder), "TMPDIR": scratch, "PUPPET_PATIENCE_S": "10", "CI": ""}  # tests of priorities skip
+        with subprocess.Popen([*inside(cgroup), *ISOLATED, *command], cwd=ROOT, env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output,
                               start_new_session=True) as process:
             try:
                 status = process.wait(WALL_LIMIT_S)
@@ -176,7 +192,7 @@ def run(test: Test, folder: pathlib.Path, case: str = "") -> tuple[str, str]:
         failed = re.search(r"^FAILED \S*?(::\S+)", output.read(), re.MULTILINE)
     if status == 128 + signal.SIGXCPU:
         return "timed out", ""
-    return "caught" if status else "survived", test.pytest[0] + failed[1] if failed and test.pytest else ""
+    return "caught" if status else "survived", test.pytest + failed[1] if failed and test.pytest else ""
 
 
 def judge(build: Build, mutant: Mutant) -> tuple[str, str]:
@@ -217,8 +233,8 @@ def main() -> None:
         print(*(f"{number:3} {mutant}" for number, mutant in sample.items()), sep="\n")
         return
 
-    if subprocess.run([*ISOLATED, "true"], check=False).returncode:
-        sys.exit("mutation_sample.py: cannot create namespaces for the mutants; run it as root")
+    if not can_cgroup() or subprocess.run([*ISOLATED, "true"], check=False).returncode:
+        sys.exit("mutation_sample.py: cannot create a cgroup and namespaces for the mutants; run it as root")
     build = Build(options.build.resolve())
     counts: dict[str, collections.Counter[str]] = collections.defaultdict(collections.Counter)
     with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
