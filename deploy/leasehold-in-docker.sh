@@ -39,6 +39,10 @@ csv_field() {
     printf '"%s"' "$(printf %s "$1" | sed 's/"/""/g')"
 }
 
+add_mount() { # COPY TARGET
+    add_docker_option "--mount=type=bind,readonly,$(csv_field "src=$1"),$(csv_field "dst=$2")"
+}
+
 # The container gets the text of stdin under the user's name for the file, so the commands that Leasehold prints are right for the host.
 mount_as() { # NAME
     case $1 in
@@ -51,7 +55,13 @@ mount_as() { # NAME
 
     cat >"$copy"
     chmod 644 "$copy" # the image has its own user
-    add_docker_option "--mount=type=bind,readonly,$(csv_field "src=$copy"),$(csv_field "dst=$target")"
+    add_mount "$copy" "$target"
+
+    # The name scripts/../app.yaml also needs the folder scripts. Docker creates it for a hidden file in it.
+    while [ "${target%/../*}" != "$target" ]; do
+        target=${target%/../*}/
+        add_mount "$copy" "$target.${copy##*/}-${#target}"
+    done
 }
 
 is_file() {
@@ -132,6 +142,19 @@ refused_paths() {
     printf '/api/v1/%s' 'nodes/[^/]+/proxy'
 }
 
+list_tree() { # PID
+    echo "$1"
+    for child in $(pgrep -P "$1"); do list_tree "$child"; done
+}
+
+# After a broken pipe, Docker leaves the container running. It ends first, since `preflight` needs the proxy to remove its objects.
+# `kubectl` can be a launcher that starts the real one, as with minikube.
+disconnect() {
+    docker stop "$container" || true
+    # shellcheck disable=SC2046 # one number in each line
+    kill $(list_tree "$proxy")
+}
+
 # Sets $server. Every container can connect to the port, so the proxy answers only under a random path.
 start_proxy() {
     path=$(od -An -N16 -tx1 /dev/urandom | tr -dc 0-9a-f)
@@ -143,8 +166,9 @@ start_proxy() {
         exec kubectl --kubeconfig="$kubeconfig" --context="$context" proxy --address=127.0.0.1 --port=0 --api-prefix="/$path/" \
             --append-server-path --accept-hosts='^host\.docker\.internal$' --reject-paths="$(refused_paths)"
     ) >"$folder/address" 2>"$folder/log" &
-    proxy=$!
-    run_after_exit kill "$proxy"
+    proxy=$! container=leasehold-${folder##*.}
+    add_docker_option "--name=$container"
+    run_after_exit disconnect
 
     read -r address <"$folder/address" || fail 1 "kubectl proxy has not started: $(cat "$folder/log")"
     server=http://host.docker.internal:${address##*:}/$path
@@ -199,5 +223,6 @@ fi
 if [ $reads_stdin = no ] || [ -t 0 ]; then exec </dev/null; fi
 
 IFS=$newline
+# Without --init, Leasehold would be PID 1, and Ctrl-C would not end it.
 # shellcheck disable=SC2086 # split into lines
-exec docker run --rm --interactive --tmpfs=/work --workdir=/work $docker_options "$image" "$@"
+exec docker run --rm --init --interactive --tmpfs=/work --workdir=/work $docker_options "$image" "$@"

@@ -1,6 +1,7 @@
 """`leasehold inject` as a command: its options, and what follows from those of `run`. tests/unit/inject has the manifests."""
 import os
 import pathlib
+import pty
 import re
 import subprocess
 
@@ -283,3 +284,16 @@ def test_the_plugin_reports_although_helm_discards_its_stderr():
     done = subprocess.run(helm, input=APP, capture_output=True, text=True, check=True, env={**os.environ, "PATH": f"{BUILD}:{os.defpath}"})
     assert done.stdout == inject("--image=i")
     assert "next step" in done.stderr
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+def test_without_proc_the_plugin_reports_to_the_terminal(tmp_path):
+    """As on a Mac. The script stands for Leasehold, which needs /proc with a sanitizer."""
+    (tmp_path / "leasehold").write_text("#!/bin/sh\necho the reason >&2\n")
+    (tmp_path / "leasehold").chmod(0o755)
+    ours, theirs = pty.openpty()
+    helm = ["setsid", "--wait", "--ctty", "unshare", "--mount", "sh", "-c", 'mount -t tmpfs none /proc && sh "$0" 2>/dev/null', ROOT / "deploy/helm-plugin/inject.sh"]
+    subprocess.run(helm, stdin=theirs, check=True, env={"PATH": f"{tmp_path}:{os.environ['PATH']}"})
+    os.write(theirs, b"end\n")
+    with open(ours) as terminal, open(theirs):
+        assert terminal.readline() == "the reason\n"

@@ -71,6 +71,13 @@ if [ ! -d "$out/podman" ]; then # scripts/deps.sh installs its libraries
     mv -T "$new/debian" "$out/podman"
     rm -r "$new"
 fi
+if [ ! -d "$out/catatonit" ]; then # for Podman's --init
+    new=$(mktemp -d "$out.XXXXXX")
+    trap 'rm -rf "$new"' EXIT
+    unpack catatonit
+    mv -T "$new/debian" "$out/catatonit"
+    rm -r "$new"
+fi
 add_program kubernetes-node=$version kube-proxy kube-proxy
 add_program kustomize=5.8.1 kustomize kustomize
 for helm in 3.19.0 4.2.0; do

@@ -121,6 +121,8 @@ def laptop_offline(place: Place) -> None:
     for script in (f"leasehold inject {IMAGE} <app.yaml",
                    f"leasehold inject {IMAGE} a,*.yaml",
                    f"cd folder; leasehold inject ../app.yaml {IMAGE}",
+                   f"leasehold inject folder/../app.yaml {IMAGE}",
+                   f"mkdir -p folder/deeper; leasehold inject $PWD/folder/deeper/../../app.yaml {IMAGE}",
                    f"echo next | {{ leasehold inject ~/app.yaml {IMAGE}; cat; }}",
                    f"leasehold preflight {IMAGE} -- worker --live <app.yaml",
                    f"""leasehold inject app.yaml {IMAGE} --live ' {{"tcpSocket": {{"port": 80}}}}'""",
@@ -255,4 +257,33 @@ def laptop_proxy(place: Place) -> None:
     laptop.await_cleanup(kubeconfig)
 
 
-TESTS = laptop_guides, laptop_commands, laptop_contexts, laptop_proxy, laptop_offline
+def laptop_ends(place: Place) -> None:
+    """Container and proxy end with the command, however that ends. kubectl is a launcher that waits for the real one."""
+    laptop = Laptop(place)
+    (laptop.home / "bin/kubectl").unlink()
+    (laptop.home / "bin/kubectl").write_text(f'#!/bin/sh\n{place.node.programs}/kubectl "$@"\nexit $?\n')
+    (laptop.home / "bin/kubectl").chmod(0o755)
+    mark = {"holder": "a", "nonce": "00000000000a0000", "transitions": 0, "leaseDurationMs": 3600000, "released": False, "token": "1"}
+    (laptop.home / "lease.json").write_text(json.dumps({
+        "apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": {"name": "reports", "annotations": {"leasehold.dev/term": json.dumps(mark)}},
+        "spec": {"holderIdentity": "a", "leaseDurationSeconds": 3600, "leaseTransitions": 0, "renewTime": "2020-01-01T00:00:00.000000Z"}}))
+    laptop.run("kubectl create -f lease.json --field-manager=leasehold")
+
+    with laptop.job("leasehold release reports --holder-is-dead a") as release:
+        kubeconfig = laptop.await_kubeconfig()
+        ensure(release.stdout and "is declared dead" in release.stdout.readline(), "release has not warned")
+        os.killpg(release.pid, signal.SIGINT)
+        release.communicate(timeout=PATIENCE_S)
+    ensure(place.holder() == "a", "the lease was released after Ctrl-C")
+    laptop.await_cleanup(kubeconfig)
+
+    # Docker's client dies of a broken pipe, and tells the container nothing. Podman's does the same when it is killed.
+    with laptop.job("leasehold watch reports") as watch:
+        kubeconfig = laptop.await_kubeconfig()
+        ensure(watch.stdout and watch.stdout.readline(), "watch has printed nothing")
+        watch.kill()
+    wait_for(lambda: not laptop.run("docker ps --quiet").strip(), "the container to end", PATIENCE_S, 0.5)
+    laptop.await_cleanup(kubeconfig)
+
+
+TESTS = laptop_guides, laptop_commands, laptop_contexts, laptop_proxy, laptop_ends, laptop_offline

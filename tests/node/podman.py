@@ -14,6 +14,8 @@ lock_type = "file"
 tmp_dir = "{run}/tmp"
 conmon_path = ["{tools}/podman/usr/bin/conmon"]
 runtime = "runc"
+[containers]
+init_path = "{tools}/catatonit/usr/bin/catatonit"
 [engine.runtimes]
 runc = ["{tools}/bin/runc"]
 [network]
@@ -27,7 +29,7 @@ exec {tools}/podman/usr/bin/podman --root={folder}/root --runroot={run} --storag
 """
 # On a Mac, host.docker.internal leads to the loopback address of the host.
 DOCKER = """#!/bin/sh
-[ "$1" = run ] || exit 125
+[ "$1" = run ] || exec {folder}/podman "$@"
 shift
 echo "$*" >>{folder}/calls
 network='--network=host --add-host=host.docker.internal:127.0.0.1'
