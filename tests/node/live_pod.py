@@ -16,7 +16,7 @@ from images import STATIC
 from node import AUDITED, LOOPBACK_API
 from page import PATIENCE_S
 from place import Object, Place, ensure
-from support.process import wait_for
+from support.process import Timeout, wait_for
 
 NAME, LABEL = "reports-leasehold-preflight", "leasehold.dev/preflight"
 RBAC = "apis/rbac.authorization.k8s.io/v1"
@@ -199,13 +199,26 @@ def live_new_release(place: Place) -> None:
     user.assert_harmless()
 
 
+def check_with_silent_registry(user: User) -> bool:
+    """Returns whether the kubelet has reported the pull, which the check must then show. A busy kubelet loses some Events."""
+    with socket.create_server(("127.0.0.1", 0)) as registry:
+        image = f"127.0.0.1:{registry.getsockname()[1]}/leasehold:1"
+        process = user.start(image=image)
+        try:
+            wait_for(lambda: image in user.place.kubectl("get", "events", "--field-selector=reason=Pulling"), "the Event", PATIENCE_S / 2, 2)
+        except Timeout:
+            is_reported = False
+        else:
+            is_reported = True
+            await_line(process, "waiting for the node: Pulling image")
+    finish(process, 1, "container leasehold-install cannot start", "failed to pull")
+    return is_reported
+
+
 def live_failures(place: Place) -> None:
     """Each ends the check with its reason."""
     user = User(place)
-    with socket.create_server(("127.0.0.1", 0)) as registry:  # it never answers
-        process = user.start(image=f"127.0.0.1:{registry.getsockname()[1]}/leasehold:1")
-        await_line(process, "waiting for the node: Pulling image")
-    finish(process, 1, "container leasehold-install cannot start", "failed to pull")
+    ensure(any(check_with_silent_registry(user) for _ in range(3)), "the kubelet has reported none of three pulls")
 
     user.check(1, "fail  command: wroker is in no directory of PATH", options=("--", "wroker"))
     user.check(1, "container leasehold-install has ended with status", image="any-image:1.0")

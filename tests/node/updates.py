@@ -157,12 +157,12 @@ def convert(user: User, app: Application) -> None:
 
 
 def update_beside_an_evicted_pod(place: Place) -> None:
-    """The kubelet evicts a Pod that exceeds its storage."""
+    """The kubelet evicts a Pod that exceeds its storage. Since the worker exits with 0, the Pod can end as Succeeded, without a reason."""
     app, user = Application(place), User(place)
     evicted, since = install_unconverted(user, app), now()
     with open(f"/proc/{place.processes(evicted, NAME)[0]}/root/large", "wb") as file:
         os.posix_fallocate(file.fileno(), 0, 2 * STORAGE_LIMIT)
-    wait_for(lambda: place.get("api/v1", f"pods/{evicted}")["status"].get("reason") == "Evicted", "the eviction", 2 * PATIENCE_S, 1)
+    wait_for(lambda: place.get("api/v1", f"pods/{evicted}")["status"]["phase"] in ("Failed", "Succeeded"), "the eviction", 2 * PATIENCE_S, 1)
     app.await_startup(since)
 
     with same_worker(app):
