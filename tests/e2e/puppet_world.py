@@ -88,7 +88,7 @@ class Puppet(contextlib.ExitStack):
 
     def find_family(self):
         def find():
-            self.family = {name_of(pid): pid for pid in tree_of(self.process.pid)}
+            self.family = {name_of(pid): pid for pid in reversed(tree_of(self.process.pid))}  # a child of the keeper has its name at first
             return {"keeper", "elector"} <= set(self.family) or self.process.poll() is not None
         self.wait("keeper and elector", find)
         if "keeper" in self.family and (stat := stat_of(self.family["keeper"])):
