@@ -24,7 +24,7 @@ from support.cgroups import can_cgroup, inside, private_cgroup
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 WALL_LIMIT_S = 400  # only a test that hangs reaches it
-CPU_LIMIT_S = 20  # for each process of a test
+CPU_LIMIT_S = 60  # for each process of a test
 
 LOOPBACK_UP = "import fcntl, socket, struct; fcntl.ioctl(socket.socket(), 0x8914, struct.pack('16sH22x', b'lo', 1))"  # SIOCSIFFLAGS, IFF_UP
 OWN_CGROUP_ONLY = "umount -Rl /sys/fs/cgroup; mount -t cgroup2 cgroup2 /sys/fs/cgroup"
