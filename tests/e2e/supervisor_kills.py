@@ -7,7 +7,7 @@ import sys
 import time
 
 import pytest
-from e2e.puppet_world import MS, STAMPER, STOP_TIMEOUT, WAIT_S, WITH_CHILD, WITH_DAEMON, Puppet, S, needs_root, real_now
+from e2e.puppet_world import MS, STAMPER, STOP_TIMEOUT, WAIT_S, WAIT_S, WITH_CHILD, WITH_DAEMON, Puppet, S, needs_root, real_now
 from support.process import alone, is_alive, signal_all, stat_of, status_of, tree_of
 from support.seccomp import ERRNO, forbid
 
@@ -167,6 +167,17 @@ def test_the_watchdog_kills_after_the_death_of_the_reaper():
         run.lead()
         run.hang("keeper")
         run.kill("reaper")
+        run.await_death()
+
+
+def test_the_watchdog_replaces_the_reaper_and_then_the_keeper():
+    """Only the last step kills by process group. It follows the time for a release, which passes in real time."""
+    words, worker = PATHS["group"]
+    with Puppet(*words, *NO_KERNEL, worker=worker) as run:
+        run.lead()
+        run.hang("keeper")
+        run.kill("reaper")
+        run.wait("the death of the keeper", lambda: not run.lives("keeper"), WAIT_S + 10)
         run.await_death()
 
 
