@@ -7,7 +7,7 @@ import sys
 import time
 
 import pytest
-from e2e.puppet_world import MS, STAMPER, STOP_TIMEOUT, WAIT_S, WAIT_S, WITH_CHILD, WITH_DAEMON, Puppet, S, needs_root, real_now
+from e2e.puppet_world import MS, STAMPER, STOP_TIMEOUT, WAIT_S, WITH_CHILD, WITH_DAEMON, Puppet, S, needs_root, real_now
 from support.process import alone, is_alive, signal_all, stat_of, status_of, tree_of
 from support.seccomp import ERRNO, forbid
 
