@@ -76,7 +76,7 @@ bool leftovers_signal(struct leftovers *l, bool job_has_exited)
 {
     l->spares_group = job_has_exited && (kill(-l->group, 0) == 0 || errno != ESRCH);
     l->all_ignore = l->signal != SIGTERM;
-    if (tree_visit(l->proc_fd, getpid(), judge, l) < 0)
+    if (l->all_ignore && tree_visit(l->proc_fd, getpid(), judge, l) < 0)
         l->all_ignore = false;
     return signal_all_due(l);
 }
