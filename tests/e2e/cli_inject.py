@@ -288,7 +288,7 @@ def test_the_plugin_reports_although_helm_discards_its_stderr():
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
 def test_without_proc_the_plugin_reports_to_the_terminal(tmp_path):
-    """As on a Mac. The script stands for Leasehold, which needs /proc with a sanitizer."""
+    """A Mac has no /proc. A script replaces Leasehold here, because a build with a sanitizer needs /proc."""
     (tmp_path / "leasehold").write_text("#!/bin/sh\necho the reason >&2\n")
     (tmp_path / "leasehold").chmod(0o755)
     ours, theirs = pty.openpty()

@@ -255,7 +255,7 @@ static const char *const kinds[SUPERVISOR_MESSAGE_KINDS] = {
     [SUPERVISOR_TURN_READ] = "turn-read",
 };
 
-/* They stand for WORK_STOPPED. */
+/* For WORK_STOPPED, the elector reports the outcome instead of the kind. */
 static const char *const outcomes[SUPERVISOR_OUTCOMES] = {
     [SUPERVISOR_ENDED] = "ended",
     [SUPERVISOR_STOPPED] = "stopped",
