@@ -33,6 +33,15 @@ static void handle_events(leasehold_service *s, struct reports *r)
     usleep(1000);
 }
 
+/* A new term can begin only when the work of the last one has ended. */
+static void lead_again(leasehold_service *s, leasehold_group *g, struct reports *r)
+{
+    for (int tries = 0; leasehold_testing_make_leader(g) != 0; tries++) {
+        expect(tries < 10000, "the work of the last term ends");
+        handle_events(s, r);
+    }
+}
+
 /* Handles events until this many reports are written. */
 static void write_more(leasehold_service *s, struct reports *r, int more)
 {
@@ -56,10 +65,7 @@ int main(void)
 
     /* The term is over before the program reads that it has begun. */
     expect(leasehold_testing_make_leader(g) == 0 && leasehold_testing_lose(g) == 0, "it leads, and loses the lock");
-    for (int tries = 0; leasehold_testing_make_leader(g) != 0; tries++) {
-        expect(tries < 10000, "the work of that term has ended");
-        handle_events(s, &r);
-    }
+    lead_again(s, g, &r);
     expect(reports_written(&r) == 0, "no report begins after the loss");
 
     expect(leasehold_group_term(g, &term) == 1, "it leads");
@@ -71,7 +77,7 @@ int main(void)
     usleep(20000);
     expect(reports_written(&r) <= written + 1, "after the loss no further report begins");
 
-    expect(leasehold_testing_make_leader(g) == 0, "it leads again");
+    lead_again(s, g, &r);
     write_more(s, &r, 3);
     leasehold_service_stop(s);
     expect(leasehold_service_run(s, reports_on_event, &r) == 0, "it closes, with its work stopped and the lease released");

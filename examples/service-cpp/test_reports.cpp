@@ -46,7 +46,7 @@ int main()
     expect(reports.written() <= written + 1, "after the loss no further report begins");
     expect(last_token == token, "each report has the token of its term");
 
-    leasehold_testing_make_leader(group.handle());
+    until(service, [&] { return leasehold_testing_make_leader(group.handle()) == 0; }, "the work of the last term ends");
     until(service, [&] { return reports.written() > written + 2; }, "it leads again");
 
     // A second process with the same API server.
