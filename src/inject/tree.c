@@ -4,20 +4,14 @@
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
+
+#include "base/words.h"
 
 enum { KEY_MAX = 64 };
 
-static bool is_one_of(const char *text, const char *const *words)
-{
-    while (*words && strcasecmp(text, *words) != 0)
-        words++;
-    return *words != NULL;
-}
-
 static bool means_true(const char *text)
 {
-    return is_one_of(text, (const char *const[]){ "y", "yes", "on", "true", NULL });
+    return words_have_in_any_case((const char *const[]){ "y", "yes", "on", "true", NULL }, text);
 }
 
 bool tree_is_plain_text(const char *text)
@@ -25,7 +19,7 @@ bool tree_is_plain_text(const char *text)
     static const char *const special[] = { "", "~", "null", "n", "no", "off", "false", "<<", "=", ".inf", "+.inf", "-.inf", ".nan", NULL };
     bool begins_as_number = isdigit((unsigned char)text[strspn(text, "+-._")]);
     bool may_be_number_or_time = begins_as_number && !text[strspn(text, "0123456789abcdefABCDEFoOxXtTzZ+-._:, \t")];
-    return !may_be_number_or_time && !means_true(text) && !is_one_of(text, special);
+    return !may_be_number_or_time && !means_true(text) && !words_have_in_any_case(special, text);
 }
 
 /* Copies the first key of `path`, and returns the rest. */

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/nearest.h"
+#include "base/words.h"
 
 leasehold_options *leasehold_options_new(void)
 {
@@ -172,10 +173,7 @@ int leasehold_options_load_environment(leasehold_options *o)
 
 bool options_knows_other(const leasehold_options *o, const char *name)
 {
-    for (const char *const *other = o->other_names; other && *other; other++)
-        if (strcmp(*other, name) == 0)
-            return true;
-    return false;
+    return words_have(o->other_names, name);
 }
 
 char *options_other(const leasehold_options *o, const char *name)

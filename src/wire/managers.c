@@ -4,26 +4,24 @@
 #include <string.h>
 
 #include "base/digest.h"
+#include "base/words.h"
 #include "wire/note.h"
 #include "wire/object.h"
 
-enum { KNOWN_MAX = 6, AUTHOR_MAX = 128 /* bytes that the server keeps of the name */ };
+enum { AUTHOR_MAX = 128 }; /* bytes that the server keeps of the name */
 
 #define LEASE_API "coordination.k8s.io/v1"
 #define RENEW_TIME "f:renewTime"
 #define LEASEHOLD "leasehold" /* the name under which the server stores our writes, unless the program sets another User-Agent */
 
 /* Returns true when all members of `set` are among `known`. */
-static bool has_only(const json_t *set, const char *const known[KNOWN_MAX])
+static bool has_only(const json_t *set, const char *const *known)
 {
     const char *key;
     json_t *value;
     json_object_foreach((json_t *)(uintptr_t)set, key, value)
     {
-        int i = 0;
-        while (i < KNOWN_MAX && known[i] && strcmp(known[i], key) != 0)
-            i++;
-        if (i == KNOWN_MAX || !known[i])
+        if (!words_have(known, key))
             return false;
     }
     return true;
@@ -57,9 +55,10 @@ static const json_t *spec_of(const json_t *entry)
  * it owns only these fields: the server needs it to find out what a later apply leaves out. */
 static bool is_of_an_elector(const json_t *entry)
 {
-    static const char *const parts[KNOWN_MAX] = { "f:metadata", "f:spec" }, *const metadata[KNOWN_MAX] = { "f:annotations" };
-    static const char *const spec[KNOWN_MAX] = { ".",        "f:holderIdentity",  "f:leaseDurationSeconds", "f:acquireTime",
-                                                 RENEW_TIME, "f:leaseTransitions" };
+    static const char *const parts[] = { "f:metadata", "f:spec", NULL }, *const metadata[] = { "f:annotations", NULL };
+    static const char *const spec[] = {
+        ".", "f:holderIdentity", "f:leaseDurationSeconds", "f:acquireTime", RENEW_TIME, "f:leaseTransitions", NULL
+    };
 
     if (!object_says(entry, "operation", "Update") || json_object_get(entry, "subresource"))
         return false;

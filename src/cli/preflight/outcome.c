@@ -7,6 +7,7 @@
 #include "base/append.h"
 #include "base/time.h"
 #include "base/time_text.h"
+#include "base/words.h"
 #include "inject/preflight.h"
 #include "inject/running.h"
 #include "inject/tree.h"
@@ -231,11 +232,8 @@ static bool read_finding(const char *line, struct doctor_finding *ret)
 /* True for a warning that the owner of a namespace cannot cure, and that is no reason against the conversion. */
 static bool is_beyond_user(const struct doctor_finding *f)
 {
-    static const char *const checks[] = { "memory", "priority", "freezer", "platform", "clock", "identity", "tls" };
-    for (size_t i = 0; i < sizeof checks / sizeof *checks; i++)
-        if (f->grade == DOCTOR_WARN && strcmp(f->what, checks[i]) == 0)
-            return true;
-    return false;
+    static const char *const checks[] = { "memory", "priority", "freezer", "platform", "clock", "identity", "tls", NULL };
+    return f->grade == DOCTOR_WARN && words_have(checks, f->what);
 }
 
 bool outcome_of_log(const char *log, bool is_verbose, struct doctor_report *r)

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/words.h"
+
 static json_t *api_versions(const char *address)
 {
     return store_must(json_pack("{s:s, s:[s], s:[{s:s, s:s}]}", "kind", "APIVersions", "versions", "v1", "serverAddressByClientCIDRs",
@@ -24,20 +26,12 @@ static json_t *api_group(const char *group, bool alone)
 }
 
 /* The API groups beside v1. */
-static const char *const groups[] = { "authentication.k8s.io", "authorization.k8s.io", "coordination.k8s.io", "events.k8s.io" };
-
-static bool is_group(const char *group)
-{
-    for (size_t i = 0; i < sizeof groups / sizeof groups[0]; i++)
-        if (strcmp(groups[i], group) == 0)
-            return true;
-    return false;
-}
+static const char *const groups[] = { "authentication.k8s.io", "authorization.k8s.io", "coordination.k8s.io", "events.k8s.io", NULL };
 
 static json_t *api_groups(void)
 {
     json_t *list = store_must(json_array());
-    for (size_t i = 0; i < sizeof groups / sizeof groups[0]; i++)
+    for (size_t i = 0; groups[i]; i++)
         store_add(list, api_group(groups[i], false));
     return store_must(json_pack("{s:s, s:s, s:o}", "kind", "APIGroupList", "apiVersion", "v1", "groups", list));
 }
@@ -101,7 +95,7 @@ bool devserver_is_api_path(const struct target *target)
         return false;
     if (strcmp(s[0], "api") == 0)
         return true;
-    return strcmp(s[0], "apis") == 0 && target->segment_count > 2 && is_group(s[1]);
+    return strcmp(s[0], "apis") == 0 && target->segment_count > 2 && words_have(groups, s[1]);
 }
 
 /* An empty list of Services, which `kubectl cluster-info` needs. Returns NULL for another path. */
@@ -130,7 +124,7 @@ static json_t *openapi_document(const struct target *target)
         return devserver_openapi_index();
     if (count == 4 && strcmp(s[2], "api") == 0 && strcmp(s[3], "v1") == 0)
         return devserver_openapi_group("");
-    if (count == 5 && strcmp(s[2], "apis") == 0 && is_group(s[3]) && strcmp(s[4], "v1") == 0)
+    if (count == 5 && strcmp(s[2], "apis") == 0 && words_have(groups, s[3]) && strcmp(s[4], "v1") == 0)
         return devserver_openapi_group(s[3]);
     return NULL;
 }
@@ -165,7 +159,7 @@ json_t *devserver_document(const struct target *target, const char *version, con
         return service_list(target);
     if (strcmp(s[0], "apis") == 0 && count == 1)
         return api_groups();
-    if (strcmp(s[0], "apis") != 0 || count > 3 || !is_group(s[1]))
+    if (strcmp(s[0], "apis") != 0 || count > 3 || !words_have(groups, s[1]))
         return NULL;
     if (count == 2)
         return api_group(s[1], true);

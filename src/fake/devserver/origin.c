@@ -6,6 +6,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/words.h"
+
 /* Parses "host", "host:port" or "[v6]:port". Returns 0, or -1 for anything else. */
 static int read_host(const char *text, char *ret_host, size_t size)
 {
@@ -50,14 +52,6 @@ static bool is_address(const char *host)
     return inet_pton(AF_INET, host, bytes) == 1 || inet_pton(AF_INET6, host, bytes) == 1;
 }
 
-static bool is_listed(const char *host, const char *const *list)
-{
-    for (; list && *list; list++)
-        if (strcasecmp(host, *list) == 0)
-            return true;
-    return false;
-}
-
 const char *devserver_check_origin(const struct httpd_request *request, const char *host, const char *const *allow_hosts)
 {
     char name[256];
@@ -70,13 +64,13 @@ const char *devserver_check_origin(const struct httpd_request *request, const ch
         return "a request with an Origin header comes from a web page, which this server rejects";
     if (hosts != 1)
         return "the request needs one Host header";
-    if (is_listed(given, allow_hosts))
+    if (words_have_in_any_case(allow_hosts, given))
         return NULL;
     if (read_host(given, name, sizeof name) < 0)
         return "the Host header is not HOST:PORT; use this server's printed URL";
     /* Any port is accepted: with port forwarding, the client's port differs from ours. If the server does not listen on loopback,
      * literal addresses are accepted, too. They are safe, since no DNS is involved. */
-    if (is_listed(name, allow_hosts))
+    if (words_have_in_any_case(allow_hosts, name))
         return NULL;
     if (is_loopback(name) || (!is_loopback(host) && is_address(name)))
         return NULL;

@@ -1,6 +1,7 @@
 #include "fake/store/selector.h"
 
 #include "base/bug.h"
+#include "base/words.h"
 #include "fake/store/json.h"
 #include "fake/store/store.h"
 
@@ -200,12 +201,7 @@ static char *field_value(struct reader *r)
 
 static bool is_allowed(const char *key, const char *const *allowed)
 {
-    if (strcmp(key, "metadata.name") == 0 || strcmp(key, "metadata.namespace") == 0)
-        return true;
-    for (; *allowed; allowed++)
-        if (strcmp(key, *allowed) == 0)
-            return true;
-    return false;
+    return strcmp(key, "metadata.name") == 0 || strcmp(key, "metadata.namespace") == 0 || words_have(allowed, key);
 }
 
 static int field_requirement(struct reader *r, struct store_selector *s, const char *const *allowed)
