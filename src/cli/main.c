@@ -19,7 +19,6 @@
 #include "cli/output/log.h"
 #include "cli/output/text.h"
 #include "cli/doctor/doctor.h"
-#include "cli/inject/call.h"
 #include "cli/inject/command.h"
 #include "cli/inject/live.h"
 #include "cli/preflight/command.h"

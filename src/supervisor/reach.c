@@ -4,7 +4,6 @@
 #include <linux/capability.h>
 #include <signal.h>
 #include <stdint.h>
-#include <stdlib.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 

@@ -2,7 +2,6 @@
  * entry belongs to the tree. Nothing is allocated during a scan, because the keeper must be able to scan when memory is short. */
 #include "supervisor/tree.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>

@@ -16,7 +16,6 @@
 #include "cli/client/session.h"
 #include "cli/daemon/status_file.h"
 #include "cli/output/log.h"
-#include "cli/output/text.h"
 #include "status_server/status_server.h"
 #include "status_server/grants.h"
 #include "service/group.h"

@@ -1,7 +1,6 @@
 /* `leasehold install`: copies the running program. An initContainer uses it to put the program into a shared volume, since our image has no
  * cp. */
 #include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>

@@ -1,5 +1,4 @@
 /* `leasehold members`: prints the present members, and which of them leads. */
-#include <string.h>
 
 #include "base/time.h"
 #include "cli/commands/commands.h"

@@ -1,7 +1,6 @@
 /* Finds the candidate that `doctor` examines: a process beside it, or else the `run` that its own arguments would start. In a Pod,
  * `kubectl exec` starts `doctor` with the environment of the container, but without the options of `run`. */
 #include <dirent.h>
-#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>

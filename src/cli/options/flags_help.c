@@ -1,5 +1,4 @@
-/* Which options a command has, and its help. scripts/reference.py makes docs/reference of this help: run `make reference` after a change.
- */
+/* Which options a command has, and its help. scripts/reference.py copies it to docs/reference: run `make reference` after a change. */
 #include <ctype.h>
 #include <string.h>
 

@@ -8,7 +8,6 @@
 #include "cli/run/vitals.h"
 #include "settings/locks.h"
 #include "supervisor/signals.h"
-#include "wire/dialect.h"
 
 enum { ONCE_EVERY_MIN_S = 2, SKIPPED_STATUS_MAX = 255 };
 #define HEALTHY_AFTER_NS (5 * NS_PER_S)

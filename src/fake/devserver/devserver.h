@@ -25,7 +25,6 @@ enum {
 
 struct devserver;
 struct json_t;
-struct store;
 
 /* Parses a body of YAML. Returns a new value, or NULL with a message in error. */
 typedef struct json_t *devserver_read_yaml(const char *text, size_t size, char *error, size_t error_size);
@@ -58,9 +57,6 @@ int devserver_run(struct devserver *d);
 /* Makes devserver_run() return. If it does not run, its next call returns at once. May be called from any thread and from a signal
  * handler. */
 void devserver_stop(struct devserver *d);
-
-/* The store of the server. Call it only on the thread that runs the server, or while no thread runs it. */
-struct store *devserver_store(struct devserver *d);
 
 /* Closes all connections and frees the server. d may be NULL. Returns NULL. */
 struct devserver *devserver_close(struct devserver *d);

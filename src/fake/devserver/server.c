@@ -192,11 +192,6 @@ void devserver_stop(struct devserver *d)
     fd_wake(d->stop_fd);
 }
 
-struct store *devserver_store(struct devserver *d)
-{
-    return d->store;
-}
-
 struct devserver *devserver_close(struct devserver *d)
 {
     if (!d)

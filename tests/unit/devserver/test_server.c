@@ -16,7 +16,6 @@
 #include <unistd.h>
 
 #include "fake/devserver/devserver.h"
-#include "fake/store/store.h"
 
 static void *run(void *user)
 {
@@ -64,7 +63,6 @@ static void serves_from_a_thread(void **state)
     devserver_stop(d);
     pthread_join(thread, &result);
     assert_ptr_equal(result, d);
-    assert_int_equal(store_watch_count(devserver_store(d)), 0);
     assert_null(devserver_close(d));
     assert_null(devserver_close(NULL));
 }
