@@ -4,7 +4,7 @@
 
 char *ascii_base64(const unsigned char *data, size_t size)
 {
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/=";
+    static const char digits[] = ASCII_BASE64 "=";
     char *text = malloc((size + 2) / 3 * 4 + 1), *end = text;
     for (size_t i = 0; text && i < size; i += 3) {
         size_t left = size - i;

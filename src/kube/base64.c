@@ -1,19 +1,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/ascii.h"
 #include "kube/internal.h"
 #include "leasehold/errors.h"
 
 /* Returns 0 to 63, or -1 if `c` is not a digit of base64. */
 static int value_of(char c)
 {
-    if (c >= 'A' && c <= 'Z')
-        return c - 'A';
-    if (c >= 'a' && c <= 'z')
-        return c - 'a' + 26;
-    if (c >= '0' && c <= '9')
-        return c - '0' + 52;
-    return c == '+' ? 62 : c == '/' ? 63 : -1;
+    static const char digits[] = ASCII_BASE64;
+    const char *at = memchr(digits, c, sizeof digits - 1);
+    return at ? (int)(at - digits) : -1;
 }
 
 int kube_base64_decode(const char *text, size_t size, struct kube_bytes *ret)

@@ -45,9 +45,7 @@ void job_on_message(struct job *j, leasehold_group *g, const struct supervisor_m
         return;
 
     j->runs = false;
-    once_every_job_ended(g, &j->tick, result_of(m), supervisor_exit_code(m->wait_status));
-    if (m->kind == SUPERVISOR_CMD_EXITED)
-        once_every_record_now(g);
+    once_every_job_ended(g, &j->tick, result_of(m), supervisor_exit_code(m->wait_status), m->kind == SUPERVISOR_CMD_EXITED);
 }
 
 int job_exit_code(const struct job *j, int skipped_status)

@@ -45,21 +45,17 @@ int64_t once_every_acquired_by_ns(const leasehold_group *g)
     return election_knows_lock(e) ? time_sum(free_ns, election_settings(e)->renew_deadline_ns) : 0;
 }
 
-void once_every_job_ended(leasehold_group *g, struct once_every *t, enum once_every_result result, int status)
+void once_every_job_ended(leasehold_group *g, struct once_every *t, enum once_every_result result, int status, bool has_leftovers)
 {
     t->own.result = result;
     t->own.status = status;
-    if (!once_every_is_complete(result))
-        return;
-
-    struct election_settings settings = *election_settings(&g->election);
-    settings.release_limit_ns = once_every_record_limit_ns(t, settings.lease_duration_ns - settings.added_lease_ns);
-    election_set_settings(&g->election, &settings);
-}
-
-void once_every_record_now(leasehold_group *g)
-{
-    group_step(g, &(struct election_event){ .kind = ELECTION_RENEW_NOW });
+    if (once_every_is_complete(result)) {
+        struct election_settings settings = *election_settings(&g->election);
+        settings.release_limit_ns = once_every_record_limit_ns(t, settings.lease_duration_ns - settings.added_lease_ns);
+        election_set_settings(&g->election, &settings);
+    }
+    if (has_leftovers)
+        group_step(g, &(struct election_event){ .kind = ELECTION_RENEW_NOW });
 }
 
 static bool is_used(const leasehold_group *g, const leasehold_options *o)

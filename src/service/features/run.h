@@ -20,11 +20,9 @@ void service_attach_run(leasehold_service *s, struct once_every *tick, struct ro
 /* Returns the time for once_every_wake(), by CLOCK_BOOTTIME. */
 int64_t once_every_acquired_by_ns(const leasehold_group *g);
 
-/* Sets the result that the release records. Call it before leasehold_group_work_stopped(). */
-void once_every_job_ended(leasehold_group *g, struct once_every *t, enum once_every_result result, int status);
-
-/* Records that result by a renewal. The release waits for the processes that the job has left, and an outage can begin meanwhile. */
-void once_every_record_now(leasehold_group *g);
+/* Sets the result that the release records. Call it before leasehold_group_work_stopped(). If the job `has_leftovers`, a renewal records it
+ * at once: the release waits for these processes, and an outage can begin meanwhile. */
+void once_every_job_ended(leasehold_group *g, struct once_every *t, enum once_every_result result, int status, bool has_leftovers);
 
 /* ---- --revision ---- */
 

@@ -181,7 +181,7 @@ static void test_a_success_is_recorded_right_after_an_outage(void **state)
     begin_with(true, lock(10, START_US - HOUR_US, false));
     struct call *put = script_take(w, "PUT", "/leases/g");
     script_answer(w, put, 200, script_stored(put, 11));
-    once_every_job_ended(g, &tick, ONCE_EVERY_SUCCEEDED, 0);
+    once_every_job_ended(g, &tick, ONCE_EVERY_SUCCEEDED, 0, false);
     leasehold_group_close(g);
     for (int ms = 0; ms <= 20000; ms += 250) {
         script_advance(w, 250);
