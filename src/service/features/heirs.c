@@ -204,9 +204,10 @@ static void on_message(struct heirs *h, const char *from, const struct heir_mess
     bool is_recent = m->echo.boot_ns && now_ns - m->echo.boot_ns <= silence_ns(h);
     bool has_new_promise = k->promised_ns ? m->echo.boot_ns > k->promised_ns : is_recent;
     k->promised_ns = time_max(k->promised_ns, m->echo.boot_ns);
+    k->awaits_answer = k->awaits_answer || has_new_promise;
 
     /* While we cannot reach the server either, it is none the worse for being unable to take over. */
-    if ((m->is_able && has_new_promise) || election_failures(&h->group->election))
+    if ((m->is_able && k->awaits_answer) || election_failures(&h->group->election))
         k->heard_ns = now_ns;
     k->place = m->place;
     k->zone = m->zone;
@@ -218,6 +219,7 @@ static void on_message(struct heirs *h, const char *from, const struct heir_mess
     if (!needs_promises(h->group))
         return;
 
+    k->awaits_answer = false;
     /* This time must be read before the message leaves: a promise counts from it. */
     tell(h, from,
          &(struct heir_message){

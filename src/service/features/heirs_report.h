@@ -16,8 +16,9 @@ enum { HEIRS_KNOWN_MAX = 8 };
 /* A standby that sends messages to us while we lead. */
 struct known {
     uint64_t nonce, place, zone;
-    int64_t heard_ns;    /* when it was last able to take over, and had a new promise */
+    int64_t heard_ns;    /* when it was last able to take over, and owed us no promise */
     int64_t promised_ns; /* our time in its newest promise */
+    bool awaits_answer;  /* we have not answered that promise yet, so it cannot send a newer one */
     char identity[LEASEHOLD_IDENTITY_MAX + 1];
 };
 

@@ -53,14 +53,24 @@ static int rejection_of(const struct copy *c, const struct transport_call *call)
     return is_forbidden(c, call) ? FORBIDDEN : 0;
 }
 
+static bool is_slow_write(const struct stage *s, const struct transport_call *call)
+{
+    return s->write_ms && strcmp(call->method, "PUT") == 0;
+}
+
 static int start_call(void *member, const struct transport_request *request, const struct transport_handler *handler, void *user,
                       struct transport_call **ret_call)
 {
-    const struct copy *c = copy_of(member);
+    struct copy *c = copy_of(member);
     int error = world_transport.start(member, request, handler, user, ret_call);
-    if (error == 0)
-        (*ret_call)->taken = !reaches_server(c) || rejection_of(c, *ret_call) || c->stage->failing_percent;
-    return error;
+    if (error != 0)
+        return error;
+
+    bool is_slow = is_slow_write(c->stage, *ret_call);
+    if (is_slow)
+        c->write_due_ms = c->stage->now_ms + c->stage->write_ms;
+    (*ret_call)->taken = is_slow || !reaches_server(c) || rejection_of(c, *ret_call) || c->stage->failing_percent;
+    return 0;
 }
 
 static leasehold_time read_clocks(void *member)
@@ -108,6 +118,11 @@ static bool disturb(struct world *w, struct transport_call *call)
     }
     if (call->watch || !reaches_server(c))
         return false;
+
+    if (is_slow_write(s, call) && !w->hangs) {
+        call->taken = s->now_ms < c->write_due_ms;
+        return false;
+    }
 
     struct transport_answer answer = { .body = "", .received = world_now(w), .message = "" };
     if (call->expires_ns == LEASEHOLD_NEVER && call->taken) {

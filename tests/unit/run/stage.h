@@ -56,6 +56,7 @@ struct copy {
 
     struct stage *stage;
     char name[32];
+    int64_t write_due_ms;                      /* when the server applies its last write; see write_ms */
     struct place places[STAGE_GROUPS_MAX + 1]; /* the locks of its groups, then that of the base group */
     struct health health;                      /* of --check */
     int64_t next_check_ns;
@@ -79,6 +80,7 @@ struct stage {
     bool has_foreign_writes;          /* the test edits locks, so that they need not name the copy that works */
     int failing_percent;              /* of the requests; the others are answered a step late */
     int failing_status;               /* the answer to them */
+    int write_ms;                     /* the server applies an update after this time, unless the client has given it up */
     bool refuses_watches;             /* also ends the open ones */
 
     leasehold_service *server; /* for the functions of leasehold/testing.h */

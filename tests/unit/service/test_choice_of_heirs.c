@@ -34,10 +34,10 @@ static void start(struct copy *copy, const char *options)
     copy_start(&stage, copy, (char[]){ (char)('a' + (copy - a)), '\0' }, words);
 }
 
-/* a leads, and b and c have had `settle_ms` to become its heirs. */
-static void begin(const char *options, int step_ms, int settle_ms)
+/* a leads. */
+static void begin_alone(const char *options, int step_ms, int settle_ms, int write_ms)
 {
-    stage = (struct stage){ .about = options, .step_ms = step_ms };
+    stage = (struct stage){ .about = options, .step_ms = step_ms, .write_ms = write_ms };
     stage_open(&stage);
     stage_create_lease(&stage, "g");
     start(a, options);
@@ -45,9 +45,26 @@ static void begin(const char *options, int step_ms, int settle_ms)
         EXPECT(stage.now_ms < 100 * S + 2 * settle_ms);
         stage_run(&stage, step_ms);
     }
+}
+
+/* b and c have had `settle_ms` to become heirs. */
+static void add_standbys(const char *options, int settle_ms)
+{
     start(b, options);
     start(c, options);
     stage_run(&stage, settle_ms);
+}
+
+static void begin(const char *options, int step_ms, int settle_ms)
+{
+    begin_alone(options, step_ms, settle_ms, 0);
+    add_standbys(options, settle_ms);
+}
+
+static void begin_fast_failover(int write_ms)
+{
+    begin_alone("--lease-duration 5s" OUTLIVE, STAGE_STEP_MS, 20 * S, write_ms);
+    add_standbys("--lease-duration 5s" OUTLIVE, 20 * S);
 }
 
 static bool works_through_outage(int ms)
@@ -94,6 +111,53 @@ static void healthy_heirs_stay_with_each_deadline_and_interval(void **state)
                          deadline_ms, deadline_ms / 100 * intervals_percent[n]);
                 expect_lasting_heirs(options, leases_s[i] * S, deadline_ms / 100);
             }
+}
+
+static void fast_failover_has_heirs_while_writes_are_slow(void **state)
+{
+    (void)state;
+    for (int write_ms = 500; write_ms <= 5 * S; write_ms += 500) {
+        begin_fast_failover(write_ms);
+        EXPECT(is_heir(b) && is_heir(c));
+        EXPECT(works_through_outage(60 * S));
+        stage_close(&stage);
+    }
+}
+
+/* Up to the slowest writes that these settings bear, see election_settings_slowest_answer_ns(). */
+static void slow_writes_leave_heirs_with_each_deadline_and_interval(void **state)
+{
+    static const int leases_s[] = { 2, 5, 15, 137, 43200 }, deadlines_percent[] = { 20, 65 }, intervals_percent[] = { 1, 4, 10, 33, 90 };
+    char options[COMMAND_LINE_MAX];
+    (void)state;
+    for (size_t i = 0; i < sizeof leases_s / sizeof *leases_s; i++)
+        for (size_t k = 0; k < sizeof deadlines_percent / sizeof *deadlines_percent; k++)
+            for (size_t n = 0; n < sizeof intervals_percent / sizeof *intervals_percent; n++)
+                for (int thirds = 1; thirds <= 3; thirds++) {
+                    int slowest_percent = (int)time_min((100 - intervals_percent[n]) * 3 / 4, 300 / 7) - 1;
+                    int deadline_ms = leases_s[i] * S / 100 * deadlines_percent[k], percent_ms = deadline_ms / 100;
+                    snprintf(options, sizeof options, "--lease-duration %ds --renew-deadline %dms --renew-interval %dms" OUTLIVE,
+                             leases_s[i], deadline_ms, percent_ms * intervals_percent[n]);
+                    begin_alone(options, percent_ms, deadline_ms, 0);
+                    stage.write_ms = percent_ms * (slowest_percent * thirds / 3);
+                    add_standbys(options, 3 * deadline_ms);
+                    EXPECT(is_heir(b) && is_heir(c));
+                    stage_close(&stage);
+                }
+}
+
+/* Its old promise must not count again whenever the leader withholds its answers. */
+static void an_heir_that_gets_no_answers_stays_away_while_writes_are_slow(void **state)
+{
+    (void)state;
+    begin_fast_failover(4 * S);
+    b->is_deaf_to_peers = c->is_deaf_to_peers = true;
+    stage_run(&stage, 20 * S);
+    for (int s = 0; s < 60; s++) {
+        EXPECT(!is_heir(b) && !is_heir(c));
+        stage_run(&stage, S);
+    }
+    stage_close(&stage);
 }
 
 static void a_dead_heir_is_replaced_as_soon_with_a_long_lease(void **state)
@@ -194,6 +258,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(healthy_heirs_stay_with_each_lease),
         cmocka_unit_test(healthy_heirs_stay_with_each_deadline_and_interval),
+        cmocka_unit_test(fast_failover_has_heirs_while_writes_are_slow),
+        cmocka_unit_test(slow_writes_leave_heirs_with_each_deadline_and_interval),
+        cmocka_unit_test(an_heir_that_gets_no_answers_stays_away_while_writes_are_slow),
         cmocka_unit_test(a_dead_heir_is_replaced_as_soon_with_a_long_lease),
         cmocka_unit_test(an_heir_that_gets_no_answers_is_replaced),
         cmocka_unit_test(an_heir_that_misses_two_answers_stays),
