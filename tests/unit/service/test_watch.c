@@ -471,6 +471,52 @@ static void silence_is_noticed_sooner_once_a_read_finds_no_lock(void **state)
     end();
 }
 
+/* Rejects all requests for so long. */
+static void refuse_for(int status, int ms)
+{
+    for (; ms > 0; ms -= 100) {
+        while (w->taken < w->count) {
+            struct call *c = &w->calls[w->taken++];
+            if (c->waits)
+                script_answer(w, c, status, script_status(status, "Refused", "no"));
+        }
+        script_advance(w, 100);
+    }
+}
+
+/* A leader whose work is slow to stop. Its watch has been silent for more than two thirds of the lease. */
+static void begin_as_refused_leader(int status)
+{
+    w = script_open(NULL, NULL);
+    g = script_group(w, "g", LEASEHOLD_CANDIDATE);
+    watch = script_lead(w);
+    refuse_for(status, 11500);
+    assert_true(election_has_work(&g->election));
+    assert_false(watch->cancelled);
+}
+
+static void a_refused_leader_keeps_its_watch_and_sees_the_next_one(void **state)
+{
+    static const int statuses[] = { 401, 403, 429, 503 };
+    (void)state;
+    for (size_t i = 0; i < sizeof statuses / sizeof *statuses; i++) {
+        begin_as_refused_leader(statuses[i]);
+        script_stream(w, watch, event("ADDED", script_lease("b", 50, 15)));
+        assert_string_equal(election_leader(&g->election), "b");
+        end();
+    }
+}
+
+static void silence_is_noticed_within_a_second_once_the_refused_work_has_ended(void **state)
+{
+    (void)state;
+    begin_as_refused_leader(503);
+    assert_int_equal(leasehold_group_work_stopped(g, 1), 0);
+    refuse_for(503, 1000);
+    assert_true(watch->cancelled);
+    end();
+}
+
 static void neighbours_and_garbage_are_not_believed(void **state)
 {
     (void)state;
@@ -643,6 +689,8 @@ int main(void)
         cmocka_unit_test(silence_is_noticed_before_the_lease_is_over),
         cmocka_unit_test(silence_is_noticed_whatever_the_lock_is_like),
         cmocka_unit_test(silence_is_noticed_sooner_once_a_read_finds_no_lock),
+        cmocka_unit_test(a_refused_leader_keeps_its_watch_and_sees_the_next_one),
+        cmocka_unit_test(silence_is_noticed_within_a_second_once_the_refused_work_has_ended),
         cmocka_unit_test(neighbours_and_garbage_are_not_believed),
         cmocka_unit_test(many_events_in_one_piece_and_one_in_many),
     };
