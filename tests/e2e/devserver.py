@@ -397,6 +397,53 @@ def test_dev_runs_a_command():
     child.stdout.close()
 
 
+def run_under_dev(**variables):
+    """Returns what a candidate under `leasehold dev` has written to stderr."""
+    done = subprocess.run([LEASEHOLD, "dev", "--", LEASEHOLD, "run", "g", "--", "true"], env={"PATH": os.environ["PATH"], **variables},
+                          stderr=subprocess.PIPE, text=True, timeout=PATIENCE)
+    check(done.returncode == 0, done.stderr)
+    return done.stderr
+
+
+@pytest.mark.parametrize("variable", ["KUBECONFIG", "SERVER", "CONTEXT", "CLUSTER", "USER", "IN_APPLICATION"])
+def test_no_variable_leads_the_command_to_another_server(tmp_path, variable):
+    with Server("--write-kubeconfig", tmp_path / "config") as cluster:
+        value = {"KUBECONFIG": str(tmp_path / "config"), "SERVER": cluster.url, "IN_APPLICATION": "yes"}.get(variable, "production")
+        run_under_dev(**{f"LEASEHOLD_{variable}": value}, KUBERNETES_SERVICE_HOST="127.0.0.1", KUBERNETES_SERVICE_PORT=str(cluster.port))
+        check(cluster.call("GET", LEASES)[1]["items"] == [])
+
+
+@pytest.mark.parametrize("key", ["server", "kubeconfig"])
+def test_a_file_that_names_a_server_gets_a_warning(tmp_path, key):
+    settings = tmp_path / "settings"
+    with Server("--write-kubeconfig", tmp_path / "config") as cluster:
+        value = cluster.url if key == "server" else str(tmp_path / "config")
+        settings.write_text(f"{key}={value}\nidentity=from-file\nstop-signal=INT\n")
+        check("warning" not in run_under_dev(LEASEHOLD_CONFIG=str(settings), **{f"LEASEHOLD_{key.upper()}": value}))
+        check(cluster.call("GET", LEASES)[1]["items"] == [])
+
+        check(f"warning: {settings} of LEASEHOLD_CONFIG names a server or kubeconfig" in run_under_dev(LEASEHOLD_CONFIG=str(settings)))
+        check("from-file" in json.dumps(cluster.call("GET", LEASES + "/g")[1]))
+
+
+def test_the_command_keeps_its_other_settings(tmp_path):
+    (tmp_path / "settings").write_text("lease-duration=1m\n")
+    check("warning" not in run_under_dev(LEASEHOLD_CONFIG=str(tmp_path / "settings")))
+    done = subprocess.run([LEASEHOLD, "dev", "--", "sh", "-c", 'cat "$LEASEHOLD_CONFIG"; echo "$LEASEHOLD_TOKEN ${LEASEHOLD_SERVER-unset}"'], input="identity=a\n",
+                          env={"PATH": os.environ["PATH"], "LEASEHOLD_CONFIG": "/dev/stdin", "LEASEHOLD_TOKEN": "t"}, capture_output=True, text=True,
+                          timeout=PATIENCE)
+    check(done.stdout == "identity=a\nt unset\n", done)
+
+
+@pytest.mark.parametrize("resource", ["lease", "Lease", "leases.coordination.k8s.io", "services", "leases", "configmaps", "events"])
+def test_a_rule_for_an_unknown_resource_gets_a_warning(resource):
+    script = "import os, sys, urllib.request as u; print(u.urlopen(os.environ['LEASEHOLD_DEV_URL'] + '/leasehold/faults', sys.argv[1].encode()).status)"
+    done = subprocess.run([LEASEHOLD, "dev", "--enable-faults", "--", sys.executable, "-c", script, json.dumps({"action": "refuse", "resource": resource})],
+                          capture_output=True, text=True, timeout=PATIENCE)
+    check(done.stdout == "201\n", done)
+    check((f'the fault rule for "{resource}" matches no request' in done.stderr) == (resource not in ("leases", "configmaps", "events")), done)
+
+
 def test_dev_writes_a_kubeconfig():
     with tempfile.TemporaryDirectory() as folder:
         path = os.path.join(folder, "config")

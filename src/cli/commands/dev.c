@@ -9,6 +9,7 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
@@ -16,7 +17,9 @@
 
 #include "base/environment.h"
 #include "base/thread.h"
+#include "cli/output/file.h"
 #include "cli/output/log.h"
+#include "cli/run/config.h"
 #include "kube/yaml_json.h"
 #include "supervisor/signals.h"
 #include "supervisor/supervisor.h"
@@ -45,10 +48,16 @@ static void __attribute__((noreturn)) become_command(const struct dev *d, pid_t 
     signal(SIGPIPE, SIG_DFL);
     sigprocmask(SIG_SETMASK, &d->mask, NULL);
 
-    char kubeconfig[PATH_MAX + 16], url[256];
+    char kubeconfig[PATH_MAX + 16], url[256], own_kubeconfig[PATH_MAX + 32] = "LEASEHOLD_KUBECONFIG", server[256] = "LEASEHOLD_SERVER";
     snprintf(kubeconfig, sizeof kubeconfig, "KUBECONFIG=%s", d->kubeconfig);
     snprintf(url, sizeof url, "LEASEHOLD_DEV_URL=http://%s", devserver_address(d->server));
-    char **environment = environment_with((char *[]){ kubeconfig, url, NULL });
+    /* These two outrank KUBECONFIG. They are replaced, since without them a file of settings could choose the server. */
+    if (getenv(own_kubeconfig))
+        snprintf(own_kubeconfig, sizeof own_kubeconfig, "LEASEHOLD_%s", kubeconfig);
+    if (getenv(server))
+        snprintf(server, sizeof server, "LEASEHOLD_SERVER=http://%s", devserver_address(d->server));
+    char **environment = environment_with((char *[]){ kubeconfig, url, own_kubeconfig, server, "LEASEHOLD_CONTEXT", "LEASEHOLD_CLUSTER",
+                                                      "LEASEHOLD_USER", "LEASEHOLD_IN_APPLICATION", NULL });
     if (environment)
         execvpe(d->settings.command[0], d->settings.command, environment);
 
@@ -57,12 +66,29 @@ static void __attribute__((noreturn)) become_command(const struct dev *d, pid_t 
     _exit(SUPERVISOR_EXIT_NOT_FOUND);
 }
 
+/* CMD keeps LEASEHOLD_CONFIG for its other settings. A pipe is not read, since CMD would then find it empty. */
+static void warn_of_other_server(void)
+{
+    static const struct command client = { .name = "dev", .settings = SETTING_FOR_SERVER };
+    const char *file = getenv("LEASEHOLD_CONFIG");
+    struct arguments a;
+    int code;
+    if (!file || file_is_special(file) || !flags_parse(&client, run_flags, true, 1, (char *[]){ "dev", NULL }, &a, &code))
+        return;
+
+    bool names_kubeconfig = options_value(a.options, SETTING_KUBECONFIG)[0] && !getenv("LEASEHOLD_KUBECONFIG");
+    if ((names_kubeconfig || options_value(a.options, SETTING_SERVER)[0]) && !getenv("LEASEHOLD_SERVER"))
+        cli_log("dev", "warning: %s of LEASEHOLD_CONFIG names a server or kubeconfig, so CMD uses that one: remove it there", file);
+    flags_free(&a);
+}
+
 /* Returns 0, or an exit code after printing an error. */
 static int start_command(struct dev *d)
 {
     const char *program = d->settings.command[0];
     int report[2];
     cli_log_program_fault("dev", program);
+    warn_of_other_server();
     if (pipe2(report, O_CLOEXEC) < 0)
         return dev_complain("cannot make a pipe to start", program, NULL);
 

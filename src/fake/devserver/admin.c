@@ -46,6 +46,18 @@ static int read_rules(struct devserver *d, const json_t *body, struct devserver_
     return (int)count;
 }
 
+/* Such a rule is not refused, since scripts may rely on that. */
+static void warn_of_unknown_resource(const struct devserver_rule *rule)
+{
+    bool is_known = !rule->resource;
+    for (enum store_resource r = 0; r < STORE_RESOURCES && !is_known; r++)
+        is_known = strcmp(rule->resource, store_resource_info(r)->plural) == 0;
+    if (!is_known)
+        fprintf(stderr,
+                "leasehold dev: warning: the fault rule for \"%.64s\" matches no request: name the resource as in a URL, like leases\n",
+                rule->resource);
+}
+
 static void post(struct devserver *d, struct httpd_connection *c, const struct httpd_request *request)
 {
     struct devserver_rule *rules[DEVSERVER_FAULT_RULES_MAX];
@@ -64,6 +76,7 @@ static void post(struct devserver *d, struct httpd_connection *c, const struct h
         return;
     }
     for (int i = 0; i < count; i++) {
+        warn_of_unknown_resource(rules[i]);
         rules[i]->id = ++d->rules.last_id;
         if (!rules[i]->now)
             d->rules.list[d->rules.count++] = rules[i];
