@@ -27,7 +27,8 @@ struct subprocess_command {
     char *const *arguments;   /* arguments after the command, then NULL */
     char *const *environment; /* NAME=VALUE, then NULL: added to our environment, or replacing variables in it */
     const char *more;         /* one more NAME=VALUE; NULL: none */
-    bool interactive;         /* it uses our stdin, stderr and process group; otherwise it has its own process group */
+    bool interactive;         /* it reads our stdin */
+    bool shares_terminal;     /* it uses our stderr and process group; otherwise it has its own process group */
     size_t output_max;        /* bytes on stdout; a program that prints more is killed */
     int64_t limit_ns;         /* a program that takes longer is killed */
 };

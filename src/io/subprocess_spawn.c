@@ -140,7 +140,7 @@ static int start_with(const struct subprocess_command *command, const char *path
         return error;
     error = posix_spawn_file_actions_init(&actions);
     if (error == 0) {
-        error = set_attributes(&attributes, !command->interactive);
+        error = set_attributes(&attributes, !command->shares_terminal);
         if (error == 0)
             error = add_actions(&actions, command->interactive, out, err);
         if (error == 0)
@@ -165,12 +165,12 @@ static int start(const struct subprocess_command *command, const char *path, int
 
 int subprocess_spawn(const struct subprocess_command *command, struct subprocess_child *ret)
 {
-    struct subprocess_child child = { .pid_fd = -1, .out_fd = -1, .err_fd = -1, .own_group = !command->interactive };
+    struct subprocess_child child = { .pid_fd = -1, .out_fd = -1, .err_fd = -1, .own_group = !command->shares_terminal };
     int out = -1, err = -1, error = 0;
     char *path = find_program(command->command);
     if (!path)
         return errno == ENOMEM ? LEASEHOLD_ERR_MEMORY : LEASEHOLD_ERR_SYSTEM;
-    if (open_pipe(&child.out_fd, &out) != 0 || (!command->interactive && open_pipe(&child.err_fd, &err) != 0))
+    if (open_pipe(&child.out_fd, &out) != 0 || (!command->shares_terminal && open_pipe(&child.err_fd, &err) != 0))
         error = errno;
     if (error == 0)
         error = start(command, path, out, err, &child.pid);

@@ -23,7 +23,8 @@ struct program_traits {
     bool work_is_elsewhere; /* in programs that this process did not start */
     bool started_by_init;   /* below a `leasehold run` that is PID 1 of the container */
 
-    /* What the library logs for it. */
+    /* What the library shows for it. */
+    bool shares_terminal;      /* a person runs it at a terminal, where a credential plugin may show its login */
     bool always_reports;       /* it reports the end of all work, so its user needs no reminder to call a function */
     bool shows_warning_events; /* it shows the events LEASEHOLD_EVENT_WARNING, so the log does not repeat them */
     bool explains_refusal;     /* it shows why candidates wait, so its observers read the lock of features/ignored_lock.h, too */

@@ -1,5 +1,7 @@
 """Credential plugins: kubeconfigs whose user is a program, which prints tokens that expire, are refused, or that a person has to be asked for.
 And kubeconfigs that are pipes."""
+import contextlib
+import itertools
 import json
 import os
 import pathlib
@@ -28,6 +30,8 @@ printf 't%s\\nt%s\\n' $((n - 1)) "$n" >tokens.new && mv tokens.new tokens
 [ -e life ] && expiry=',"expirationTimestamp":"'$(date -u -d "@$(($(date +%s) + $(cat life)))" +%Y-%m-%dT%H:%M:%SZ)'"'
 echo '{"apiVersion":"client.authentication.k8s.io/v1beta1","kind":"ExecCredential","status":{"token":"t'"$n"'"'"$expiry"'}}'
 """
+DEPLOYMENT = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}, "spec": {"selector": {"matchLabels": {"app": "web"}}, "template": {
+    "metadata": {"labels": {"app": "web"}}, "spec": {"containers": [{"name": "web", "image": "web", "command": ["web"]}]}}}}
 
 
 class Plugins(World):
@@ -200,6 +204,53 @@ class Plugins(World):
         os.close(ours)
         self.assertEqual((self.folder / "stdin").read_text(), "sesame\n")
         self.assertTrue(json.loads((self.folder / "info").read_text())["spec"]["interactive"])
+
+    def log_in(self, command, prompt):
+        """Runs a shell command at a terminal, and types a word after the prompt. Returns the exit status."""
+        ours, its = pty.openpty()
+        process = self.spawn("sh", "-c", 'exec setsid --ctty --wait sh -c "$1" "$0"', LEASEHOLD, command, stdin=its, stdout=its, stderr=its)
+        os.close(its)
+        os.set_blocking(ours, False)
+        self.addCleanup(os.close, ours)
+        self.screen = b""
+
+        def shows(text):
+            with contextlib.suppress(OSError):
+                self.screen += os.read(ours, 4096)
+            return text in self.screen
+
+        wait_for(lambda: shows(prompt), lambda: f"{prompt} in {self.screen}")
+        os.write(ours, b"sesame\n")
+        wait_for(lambda: shows(b"") and process.poll() is not None, "the end of the command")
+        return process.returncode
+
+    def test_a_person_logs_in_although_a_pipe_brings_the_input(self):
+        self.plugin("plugin", PLUGIN.replace("cat >stdin", "cat >stdin; echo 'Enter the code' >&2; read -r word </dev/tty; echo \"$word\" >word"))
+        (self.folder / "app.json").write_text(json.dumps(DEPLOYMENT))
+        for mode, words in itertools.product(("IfAvailable", "Never"), ("status g", "doctor", "inject --live --image=i", "preflight --live --image=i")):
+            self.user(interactiveMode=mode)
+            (self.folder / "word").write_text("")
+            self.log_in(f'cat {self.folder}/app.json | "$0" {words}', b"Enter the code")
+            self.assertEqual((self.folder / "word").read_text(), "sesame\n", (mode, words))
+            self.assertEqual((self.folder / "stdin").read_text(), "")
+            self.assertFalse(json.loads((self.folder / "info").read_text())["spec"]["interactive"])
+
+    def test_the_plugin_of_a_candidate_with_a_worker_gets_no_terminal(self):
+        self.plugin("plugin", PLUGIN.replace("cat >stdin", "echo 'Enter the code' >&2"))
+        self.assertEqual(self.log_in(f'"$0" run g {" ".join(self.times)} -- echo working', b"working"), 0)
+        self.assertNotIn(b"Enter the code", self.screen)
+
+    def test_a_plugin_that_fails_at_a_terminal_is_not_called_silent(self):
+        (self.folder / "broken").touch()
+        self.assertEqual(self.log_in('"$0" status g </dev/null', b"ended with exit code 3: see its own messages"), 1)
+        self.assertIn(b"the identity provider is away", self.screen)
+
+    @pytest.mark.timed
+    def test_a_login_without_a_terminal_blames_no_option(self):
+        self.plugin("plugin", "#!/bin/sh\nexec sleep 1000\n")
+        result = subprocess.run([LEASEHOLD, "inject", "--live", "--image=i"], input=json.dumps(DEPLOYMENT), env=self.environment, capture_output=True,
+                                text=True, timeout=120)
+        self.assertIn("has not answered in time: if it waits for a login, run this at a terminal", result.stderr)
 
     def test_one_that_must_ask_is_refused_where_nobody_is(self):
         self.user(interactiveMode="Always")

@@ -60,8 +60,9 @@ int api_open(const struct arguments *a, struct patience *p, struct api **ret, ch
     }
     int result = patience_await_plugin(loop_fd(api->connection.loop), dispatch, api, p);
     if (result != 0) {
-        snprintf(message, MESSAGE_MAX, "the credential plugin %.200s of %.160s has not answered within --timeout",
-                 api->connection.config->exec->command, api->connection.config->exec->owner);
+        const char *when = a->command->flags ? "within --timeout" : "in time: if it waits for a login, run this at a terminal";
+        snprintf(message, MESSAGE_MAX, "the credential plugin %.200s of %.160s has not answered %s", api->connection.config->exec->command,
+                 api->connection.config->exec->owner, when);
         api_close(api);
         if (result > 0)
             patience_end_by(result);

@@ -12,7 +12,7 @@
 struct patience patience_begin(int64_t timeout_ns, bool given)
 {
     struct patience p = { .timeout_ns = timeout_ns, .until_ns = INT64_MAX, .of_each_page = !given };
-    if (given || !isatty(STDIN_FILENO))
+    if (given || !(isatty(STDIN_FILENO) || isatty(STDERR_FILENO)))
         p.until_ns = now_ns() + timeout_ns;
     return p;
 }

@@ -430,6 +430,7 @@ bool flags_parse(const struct command *command, const struct setting *file_flags
         return out_of_memory(ret);
     }
 
+    ret->options->traits.shares_terminal = !asks_nobody && (isatty(STDIN_FILENO) || isatty(STDERR_FILENO));
     if (read_words(ret, argc, file_flags, ret_code) && apply(ret, file_flags))
         return true;
     flags_free(ret);
