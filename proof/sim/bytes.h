@@ -46,8 +46,6 @@ void bytes_plant(struct world *w, json_t *object);
 /* Another client changes a key, a label or an annotation; `what` selects which. */
 void bytes_neighbour(struct world *w, int what);
 void bytes_operate(struct world *w, enum lock_edit edit, int group, const char *name);
-/* Restores the label of locks that lost it. */
-void bytes_relabel(struct world *w);
 
 /* ---- bytes_transport.c ---- */
 

@@ -149,7 +149,7 @@ static json_t *edited(struct world *w, enum lock_edit edit, int group, const cha
     else if (of_group)
         edit_keys(w, copy, edit, group, name);
     else
-        lock_store_edit_object(copy, edit, name, &w->random, w->now / 1000, !lock_store_unlabelled(copy));
+        lock_store_edit_object(copy, edit, name, &w->random, w->now / 1000);
     return copy;
 }
 
@@ -171,11 +171,4 @@ void bytes_operate(struct world *w, enum lock_edit edit, int group, const char *
     }
     bytes_report_edit(w, group, before, lock_edit_name(edit));
     json_decref(before);
-}
-
-void bytes_relabel(struct world *w)
-{
-    for (int g = 0; g < w->setup.groups; g++)
-        if (lock_store_unlabelled(bytes_object(w, g)))
-            bytes_operate(w, LOCK_LABEL, g, "");
 }

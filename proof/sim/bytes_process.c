@@ -539,7 +539,6 @@ static void heal(struct world *w)
 {
     if (w->menu.outlive && !bytes_object(w, 0))
         bytes_operate(w, LOCK_RECREATE, 0, "");
-    bytes_relabel(w);
     for (int i = 0; i < w->process_count; i++)
         bytes_break_watches(w, i, 0);
 }

@@ -64,24 +64,6 @@ static void feed_watch(struct world *w, uint32_t slot, const struct store_watch_
     }
 }
 
-/* Converts an event into that of a watch that selects by label. Such a watch reports DELETED when the lock loses its label, and ADDED
- * when the label is back. Our watches select by name, but must not trust DELETED either. Returns false if such a watch reports nothing. */
-static bool select_by_label(struct world *w, struct transport_call *c, struct store_watch_event *event)
-{
-    if (event->kind != STORE_ADDED && event->kind != STORE_MODIFIED)
-        return true;
-    bool lost = lock_store_unlabelled(event->object), sends = !lost;
-    for (int g = 0; g < w->setup.groups; g++) {
-        if (!bytes_concerns(w, g, event->object))
-            continue;
-        if (lost != c->lost[g])
-            event->kind = lost ? STORE_DELETED : STORE_ADDED;
-        sends = sends || (lost && !c->lost[g]);
-        c->lost[g] = lost;
-    }
-    return sends;
-}
-
 static void on_pump(struct world *w, const struct event *e)
 {
     struct transport_call *c = &w->call[e->what];
@@ -90,7 +72,7 @@ static void on_pump(struct world *w, const struct event *e)
     if (w->node[w->process[c->who].node].cut_down)
         c->silent = true; /* TCP keeps the order: after data that was not delivered, nothing more arrives */
     while (!c->done && store_watch_next(c->watch, &event) > 0) {
-        if (select_by_label(w, c, &event) && !c->silent)
+        if (!c->silent)
             feed_watch(w, e->what, &event);
         keep_event(c, &event);
     }

@@ -18,7 +18,7 @@ static void open_lock(struct world *w)
 static void close_lock(struct world *w)
 {
     for (int i = 0; i < w->history_count; i++)
-        lock_object_drop(w->history[i].lock.object);
+        lock_object_drop(w->history[i].object);
     lock_close(&w->lock);
 }
 

@@ -7,14 +7,14 @@ static void changed(struct world *w)
     struct lock_answer now;
     lock_read(&w->lock, &now);
     if (w->history_count == SIM_HISTORY_MAX) {
-        lock_object_drop(w->history[0].lock.object);
+        lock_object_drop(w->history[0].object);
         for (int i = 1; i < SIM_HISTORY_MAX; i++)
             w->history[i - 1] = w->history[i];
         w->history_count--;
     }
-    w->history[w->history_count++] = (struct shown){ .labelled = w->lock.labelled, .lock = now };
+    w->history[w->history_count++] = now;
     core_watch_broadcast(w);
-    w->watch_visible = now.code == 200 && w->lock.labelled;
+    w->existed = now.code == 200;
 }
 
 bool core_serve(struct world *w, struct transport_call *call, struct reply *ret)

@@ -1,5 +1,5 @@
 /* The watches of --depth core and --depth store. Each process has one watch on the lock. It can be late or silent, repeat events, or go
- * back. It does not see a lock without its label. */
+ * back. */
 #include "sim/core.h"
 
 enum { REPEAT_CHANCE = 100000, DROP_CHANCE = 30000 };
@@ -115,28 +115,27 @@ static void on_open(struct world *w, const struct event *e)
     /* Sends the present state first, or by chance a slightly older one, as from the server's cache. */
     int back = w->menu.has[MENU_WATCH] && prng_chance(&w->random, REPEAT_CHANCE) ? prng_index(&w->random, 3) : 0;
     int at = w->history_count - 1 - back;
-    if (w->watch_visible && at >= 0 && w->history[at].labelled && w->history[at].lock.version.resource_version)
-        deliver_shown(w, e->who, &w->history[at].lock);
+    if (w->existed && at >= 0 && w->history[at].version.resource_version)
+        deliver_shown(w, e->who, &w->history[at]);
 }
 
 void core_watch_broadcast(struct world *w)
 {
-    struct lock_answer newest = w->history[w->history_count - 1].lock;
-    if (w->watch_visible)
-        newest.version.previous = w->history[w->history_count - 2].lock.version.resource_version;
-    bool visible = newest.version.resource_version && w->lock.labelled;
+    struct lock_answer newest = w->history[w->history_count - 1];
+    if (w->existed)
+        newest.version.previous = w->history[w->history_count - 2].version.resource_version;
+    bool exists = newest.version.resource_version != 0;
     for (int who = 0; who < w->process_count; who++) {
-        if (!w->process[who].alive || !watch_of(w, who)->up || (!visible && !w->watch_visible))
+        if (!w->process[who].alive || !watch_of(w, who)->up || (!exists && !w->existed))
             continue;
-        if (visible)
+        if (exists)
             deliver_shown(w, who, &newest);
         else
             deliver(w, who, &(struct election_event){ .kind = ELECTION_WATCHED_GONE }, NULL);
         if (world_chance(w, MENU_WATCH, REPEAT_CHANCE)) {
-            const struct shown *old = &w->history[prng_index(&w->random, w->history_count)];
+            const struct lock_answer *old = &w->history[prng_index(&w->random, w->history_count)];
             world_fault(w, who, "is told old news by its watch", false);
-            if (old->labelled)
-                deliver_shown(w, who, &old->lock);
+            deliver_shown(w, who, old);
         }
         if (world_chance(w, MENU_WATCH, DROP_CHANCE)) {
             world_fault(w, who, "has a silent watch", false);

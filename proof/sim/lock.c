@@ -38,7 +38,6 @@ const char *lock_edit_name(enum lock_edit edit)
 int lock_open(struct lock *l, bool bytes, uint64_t seed)
 {
     memset(l, 0, sizeof *l);
-    l->labelled = true;
     l->revision = 100 + seed % 1000;
     return bytes ? lock_store_open(l, seed) : 0;
 }
@@ -107,7 +106,6 @@ static void keep_replaced(struct lock *l, struct lock_kept *before)
 static void new_uid(struct lock *l)
 {
     snprintf(l->version.uid, sizeof l->version.uid, "uid-%llu", (unsigned long long)l->revision + 1);
-    l->labelled = true;
     l->bare = false;
 }
 
@@ -254,12 +252,9 @@ static void apply_edit(struct lock *l, enum lock_edit edit, const char *ghost, s
     case LOCK_REPLACE:
         *r = (struct record){ .kind = RECORD_EMPTIED };
         l->mark_holder[0] = '\0';
-        l->labelled = true;
         l->bare = prng_chance(random, 500000) || l->bare;
         break;
     case LOCK_LABEL:
-        l->labelled = !l->labelled;
-        break;
     case LOCK_DELETE:
     case LOCK_TOUCH:
     case LOCK_RESTORE:

@@ -23,7 +23,7 @@ enum lock_edit {
     LOCK_GHOST,       /* another holder's name */
     LOCK_RECREATE,    /* deleted if it exists, and created from a manifest: empty, with or without a label */
     LOCK_TOUCH,       /* another client's annotation: a new version of the same record */
-    LOCK_LABEL,       /* the label by which watches select is removed, or set again */
+    LOCK_LABEL,       /* a label changes */
     LOCK_RESTORE,     /* an earlier record restored, over the present one */
     LOCK_MISTYPE,     /* leaseDurationSeconds 50000 */
     LOCK_MEND,        /* leaseDurationSeconds as before LOCK_MISTYPE */
@@ -51,8 +51,7 @@ struct lock {
     struct record record; /* ABSENT: there is no object */
     struct record_version version;
     uint64_t revision; /* the newest version of the whole server */
-    bool labelled;
-    bool bare; /* with values only: it was made without any field, so the server names no author */
+    bool bare;         /* with values only: it was made without any field, so the server names no author */
     char mark_holder[LEASEHOLD_IDENTITY_MAX + 1];
     struct store *store; /* NULL: values only */
     struct lock_kept kept[LOCK_KEPT_MAX];

@@ -111,8 +111,6 @@ void lock_store_write(struct lock *l, const struct election_write *write, const 
     ask(l, create ? STORE_CREATE : STORE_UPDATE, body, marks ? "leasehold" : "elector", wall_us, &answer);
     json_decref(body);
     fill(&answer, ret);
-    if (create && ret->code == 201)
-        l->labelled = true;
     refresh(l);
 }
 
@@ -153,7 +151,7 @@ static void edit_spec(json_t *object, enum lock_edit edit, const char *ghost, st
     }
 }
 
-static void edit_metadata(json_t *object, enum lock_edit edit, struct prng *random, bool labelled)
+static void edit_metadata(json_t *object, enum lock_edit edit, struct prng *random)
 {
     json_t *metadata = json_object_get(object, "metadata");
     const char *part = edit == LOCK_LABEL ? "labels" : "annotations";
@@ -165,14 +163,7 @@ static void edit_metadata(json_t *object, enum lock_edit edit, struct prng *rand
     else if (edit == LOCK_TOUCH)
         json_object_set_new(map, "example.com/touched", json_sprintf("%lld", (long long)prng_range(random, 0, INT32_MAX)));
     else
-        json_object_set_new(map, label, json_string(labelled ? "no" : "lock"));
-}
-
-bool lock_store_unlabelled(const json_t *object)
-{
-    const json_t *labels = json_object_get(json_object_get(object, "metadata"), "labels");
-    const char *value = json_string_value(json_object_get(labels, label));
-    return value && strcmp(value, "no") == 0;
+        json_object_set_new(map, label, json_string(object_says(map, label, "no") ? "lock" : "no"));
 }
 
 /* Sets leaseDurationSeconds to the duration in our mark. */
@@ -184,10 +175,10 @@ static void mend_duration(json_t *object)
         json_object_set_new(json_object_get(object, "spec"), "leaseDurationSeconds", json_integer(r.mark.duration_ms / MS_PER_S));
 }
 
-void lock_store_edit_object(json_t *object, enum lock_edit edit, const char *ghost, struct prng *random, int64_t wall_us, bool labelled)
+void lock_store_edit_object(json_t *object, enum lock_edit edit, const char *ghost, struct prng *random, int64_t wall_us)
 {
     if (edit == LOCK_UNMARK || edit == LOCK_TOUCH || edit == LOCK_LABEL)
-        edit_metadata(object, edit, random, labelled);
+        edit_metadata(object, edit, random);
     else if (edit == LOCK_MEND)
         mend_duration(object);
     else
@@ -286,17 +277,13 @@ bool lock_store_edit(struct lock *l, enum lock_edit edit, const char *ghost, con
         lock_store_put_back(object, old);
     } else if (edit != LOCK_DELETE) {
         object = json_deep_copy(stored);
-        lock_store_edit_object(object, edit, ghost, random, wall_us, l->labelled);
+        lock_store_edit_object(object, edit, ghost, random, wall_us);
     }
     lock_store_put(l->store, &lock, object, anew, wall_us);
     json_decref(object);
     if (edit == LOCK_FORGE)
         lock_store_forge(l->store, &lock, old, wall_us);
 
-    if (edit == LOCK_LABEL)
-        l->labelled = !l->labelled;
-    else if (anew || edit == LOCK_REPLACE)
-        l->labelled = true;
     refresh(l);
     return !record_equal(&before, &l->record) || strcmp(version.uid, l->version.uid) != 0;
 }

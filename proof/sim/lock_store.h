@@ -21,10 +21,8 @@ void *lock_store_present(const struct lock *l);
 void lock_store_put_back(json_t *object, const json_t *old);
 /* Writes a record as an elector without term marks does: only its own fields of the spec. */
 void lock_store_put_plain(json_t *object, const struct record *r);
-/* Whether the object has lost the label by which watches select. */
-bool lock_store_unlabelled(const json_t *object);
-/* Applies an operator's edit to a Lease, except deleting and re-creating it. labelled: whether the Lease has its label now. */
-void lock_store_edit_object(json_t *object, enum lock_edit edit, const char *ghost, struct prng *random, int64_t wall_us, bool labelled);
+/* Applies an operator's edit to a Lease, except deleting and re-creating it. */
+void lock_store_edit_object(json_t *object, enum lock_edit edit, const char *ghost, struct prng *random, int64_t wall_us);
 /* An operator replaces the lock that the request names with `object`; NULL deletes it. anew: the lock is deleted first, and then created
  * again. */
 void lock_store_put(struct store *store, const struct store_request *lock, json_t *object, bool anew, int64_t wall_us);

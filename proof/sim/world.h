@@ -107,7 +107,6 @@ struct transport_call {
     struct store_watch *watch;
     struct store_watch_event old[SIM_OLD_EVENTS]; /* the last events of a watch, to be sent again */
     int old_count;
-    bool lost[SIM_GROUPS_MAX]; /* the watch has reported the lock of this group as deleted, since its label was lost */
 };
 
 /* What other threads of a process read. */
@@ -243,12 +242,6 @@ struct group {
     int kept_count;
 };
 
-/* A state of the lock with --depth core or store, for watches. */
-struct shown {
-    bool labelled; /* else watches that select by label do not see it */
-    struct lock_answer lock;
-};
-
 struct setup {
     enum menu_depth depth;
     bool configmap; /* bytes: all groups share one, else each has a Lease; core: other clients write into the object, too */
@@ -316,8 +309,8 @@ struct world {
     /* Of core. */
     struct lock lock;
     struct withdrawals note;
-    bool watch_visible;
-    struct shown history[SIM_HISTORY_MAX];
+    bool existed;                                /* while a change is broadcast: before it */
+    struct lock_answer history[SIM_HISTORY_MAX]; /* the last states of the lock, for watches */
     int history_count;
     /* Of bytes. */
     const struct dialect *dialect;

@@ -23,7 +23,6 @@ static void same(void)
     assert_int_equal(values.record.transitions, stored.record.transitions);
     assert_true(record_equal(&values.record, &stored.record));
     assert_int_equal(values.version.resource_version == 0, stored.version.resource_version == 0);
-    assert_int_equal(values.labelled, stored.labelled);
 }
 
 static void look(void)
