@@ -5,11 +5,30 @@
 /* The longest time from the decision to start a worker to its first action. */
 enum { START_NS = 20 * 1000 * 1000 };
 
+/* The longest time from the receipt of another holder's record to the end of the work. */
+enum { KILL_NS = 1000 * 1000 };
+
+/* An excuse lasts until the old leader has received the record of another holder, and at most for the rest of its lease. */
+static void bound_overlap(struct judge *j, int who, int64_t since)
+{
+    const struct ledger_entry *l = &j->ledger[who];
+    if (l->foreign)
+        return;
+    if (l->replaced_at && !l->gone && j->now > time_max(l->replaced_at, since) + KILL_NS)
+        check_fail(j, CHECK_EXCLUSIVE, who, "%s (process %d) still works beside another %.6f s after it has received that it is replaced",
+                   l->identity, who, (double)(j->now - l->replaced_at) / 1e9);
+    else if (!l->adrift && j->now > ledger_valid_until(l) + CHECK_SLACK_NS)
+        check_fail(j, CHECK_EXCLUSIVE, who, "%s (process %d) still works beside another %.6f s after its lease", l->identity, who,
+                   (double)(j->now - ledger_valid_until(l)) / 1e9);
+}
+
 /* Adds the time in which this work has run beside others. */
 static void measure_overlap(struct judge *j, const struct fact *f, const struct live_work *ended)
 {
     for (int i = 0; i < j->work_count; i++) {
-        int64_t both_ns = f->at - (j->work[i].since > ended->since ? j->work[i].since : ended->since);
+        int64_t since = time_max(j->work[i].since, ended->since), both_ns = f->at - since;
+        bound_overlap(j, ended->who, since);
+        bound_overlap(j, j->work[i].who, since);
         j->counts.double_ns += both_ns;
         if (both_ns > j->counts.longest_double_ns)
             j->counts.longest_double_ns = both_ns;

@@ -33,9 +33,11 @@ enum fact_kind {
     FACT_WORK_ENDS,   /* the last worker of (who, term) is dead, or its machine sleeps */
     FACT_SAMPLE,      /* another thread of `who` called is_leading at `sent`; flag: the result */
     FACT_STORED,      /* a write of (who, term) with this token reached the store of its work; flag: it was accepted */
-    FACT_ADRIFT,      /* the clock rates of `who` are off by more than rho, so that the promises which depend on clocks do not hold */
-    FACT_FAULT,       /* a fault begins, or ends if `flag` is set; note: which fault */
-    FACT_HEALED,      /* all faults have ended; there must be a leader by `sent` */
+    FACT_ADRIFT, /* the clock rates of `who` are off by more than rho, so that the promises which depend on clocks do not hold; flag: both
+                    clocks are fast */
+    FACT_FROZEN, /* `who` does nothing until `sent`, but its work may run */
+    FACT_FAULT,  /* a fault begins, or ends if `flag` is set; note: which fault */
+    FACT_HEALED, /* all faults have ended; there must be a leader by `sent` */
     FACT_END,
     /* Only with --rollouts. */
     FACT_TIME,     /* time has passed */
@@ -62,6 +64,7 @@ struct fact {
     enum election_write_kind write;
     bool flag;
     bool foreign;
+    bool counts_own_lease; /* FACT_PROCESS: it ignores the duration in a record, as Camel does */
     int64_t lease_ns, renew_ns, retry_ns;
     int32_t rate_error_ppm;
     int64_t wall_error_ns; /* FACT_APPLIED: how far the wall clock of `who` was ahead at `sent`, or SIM_WALL_WAS_SET */

@@ -9,12 +9,12 @@
  *
  * fabric8:
  * - It reads before each write.
- * - A record has expired when its stamp is older than the elector's own lease duration, by the elector's wall clock.
+ * - A record has expired when its stamp is older than the recorded duration, by the elector's wall clock.
  * - A leader's time counts from the answer to its last write, by its wall clock, too.
  * - It continues under a record that has its name.
  * - It releases only its own record: it leaves its name there, with a duration of one second.
  *
- * Neither of them knows the term mark.
+ * Neither of them knows the term mark, or counts a transition when it creates the lock or finds its own name.
  *
  * Not here: how an elector sends requests and receives answers (foreign.c). */
 #ifndef LEASEHOLD_SIM_FOREIGN_RULE_H

@@ -90,7 +90,7 @@ static void say_term(const struct fact *f)
 
 static bool is_bookkeeping(const struct fact *f)
 {
-    if (f->kind == FACT_TIME || f->kind == FACT_HINDERED || f->kind == FACT_DEAF)
+    if (f->kind == FACT_TIME || f->kind == FACT_HINDERED || f->kind == FACT_DEAF || f->kind == FACT_FROZEN)
         return true;
     return f->kind == FACT_SAMPLE || f->kind == FACT_SENT || f->kind == FACT_SPINS || (f->kind == FACT_TOLD && !f->identity) ||
            f->kind == FACT_ADRIFT || f->kind == FACT_JOINED || f->kind == FACT_PROMISED || (f->kind == FACT_STORED && f->flag);

@@ -246,6 +246,44 @@ static void who_knew_nothing_may_take_a_deleted_lock_and_is_counted(void **state
     assert_int_equal(judge.counts.overlaps[LIMIT_NEWCOMER], 1);
 }
 
+/* The newcomer b works beside a from 2.2 s on. a may receive b's record at 3 s, perhaps frozen until 5 s. Its work ends at `end`. */
+static void works_beside_a_newcomer_until(double end, bool is_told, bool is_frozen)
+{
+    setup(NULL);
+    writes(0, 0.1, A, ELECTION_ACQUIRE);
+    works(0.2, A, 1, true);
+    operator_leaves(1, (struct record){ .kind = RECORD_ABSENT });
+    writes(2, 2.1, B, ELECTION_ACQUIRE);
+    works(2.2, B, 1, true);
+    if (is_told)
+        sees(3, A);
+    if (is_frozen)
+        tell(3, (struct fact){ .kind = FACT_FROZEN, .who = A, .sent = SECONDS(5) });
+    works(end, A, 1, false);
+}
+
+static void an_excuse_ends_when_the_old_leader_is_told(void **state)
+{
+    (void)state;
+    works_beside_a_newcomer_until(3, true, false);
+    assert_sound();
+    works_beside_a_newcomer_until(3.01, true, false);
+    assert_broken(CHECK_EXCLUSIVE);
+    works_beside_a_newcomer_until(5, true, true);
+    assert_sound();
+    works_beside_a_newcomer_until(5.01, true, true);
+    assert_broken(CHECK_EXCLUSIVE);
+}
+
+static void an_excuse_ends_with_the_lease_of_the_old_leader(void **state)
+{
+    (void)state;
+    works_beside_a_newcomer_until(14.8, false, false);
+    assert_sound();
+    works_beside_a_newcomer_until(14.9, false, false);
+    assert_broken(CHECK_EXCLUSIVE);
+}
+
 /* The answer to a's create is lost. An operator deletes the lock, b leads, and the operator restores a's record in another object. Then a
  * decides `at` that the record is its own, and writes. */
 static void takes_its_restored_create_for_its_own(double at, bool saw_it_before, uint64_t author)
@@ -894,7 +932,7 @@ static void the_latest_term_locked_out_is_seen(void **state)
 static void an_overlap_beyond_rho_is_left_to_the_token(void **state)
 {
     (void)state;
-    tell(0, (struct fact){ .kind = FACT_ADRIFT, .who = B });
+    tell(0, (struct fact){ .kind = FACT_ADRIFT, .who = B, .flag = true });
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     sees(0.2, B);
     starts(0.2, A, 1, revision, 14);
@@ -1047,10 +1085,12 @@ static void an_elector_that_reads_true_stamps_is_no_excuse(void **state)
 
 static void an_elector_that_counts_a_shorter_lease_of_its_own_is_excused(void **state)
 {
-    (void)state;
-    other_elector_takes_it(8, 15000, (struct fact){ .lease_ns = SECONDS(7), .flag = true });
+    other_elector_takes_it(8, 15000, (struct fact){ .lease_ns = SECONDS(7), .flag = true, .counts_own_lease = true });
     assert_sound();
     assert_int_equal(judge.counts.excused[LIMIT_OTHER_ELECTOR], 1);
+    setup(state);
+    other_elector_takes_it(8, 15000, (struct fact){ .lease_ns = SECONDS(7), .flag = true });
+    assert_broken(CHECK_REPLACE);
 }
 
 /* The elector has a wall clock with this error, and A's is an hour ahead. */
@@ -1076,6 +1116,77 @@ static void an_elector_whose_clock_agrees_with_the_holders_is_no_excuse(void **s
 {
     (void)state;
     elector_with_wrong_clock_takes_it(SECONDS(3600));
+    assert_broken(CHECK_REPLACE);
+}
+
+static void a_clock_excuses_only_as_much_as_it_is_ahead(void **state)
+{
+    (void)state;
+    elector_with_wrong_clock_takes_it(SECONDS(3606));
+    assert_broken(CHECK_REPLACE);
+}
+
+/* fabric8 takes the lock at 8 s, after an edit that has left this timestamp. */
+static void other_elector_finds_an_edit(double stamp)
+{
+    setup(NULL);
+    tell(0, (struct fact){ .kind = FACT_PROCESS, .who = OTHER, .identity = "other", .foreign = true, .flag = true });
+    writes(0, 0.1, A, ELECTION_ACQUIRE);
+    operator_leaves(1, held("a", SECONDS(stamp)));
+    writes(8, 8.1, OTHER, ELECTION_ACQUIRE);
+}
+
+static void an_edit_that_leaves_the_record_excuses_no_elector(void **state)
+{
+    (void)state;
+    other_elector_finds_an_edit(0.01);
+    assert_sound();
+    other_elector_finds_an_edit(0.1);
+    assert_broken(CHECK_REPLACE);
+}
+
+/* b has wrong clocks, and takes a's valid lock. */
+static void a_wrong_clock_takes_it(bool is_fast)
+{
+    setup(NULL);
+    tell(0, (struct fact){ .kind = FACT_ADRIFT, .who = B, .flag = is_fast });
+    writes(0, 0.1, A, ELECTION_ACQUIRE);
+    sees(0.2, B);
+    writes(12, 12.1, B, ELECTION_ACQUIRE);
+}
+
+static void only_a_fast_clock_excuses_an_early_write(void **state)
+{
+    (void)state;
+    a_wrong_clock_takes_it(true);
+    assert_sound();
+    a_wrong_clock_takes_it(false);
+    assert_broken(CHECK_REPLACE);
+}
+
+/* b has a lease of 5 s. It finds an old backup with such a lease, and waits for that. It may have seen a's lease of 15 s long before. */
+static void waits_for_a_shorter_lease(bool has_seen_the_longer_one)
+{
+    struct record backup = held("c", 1);
+    backup.duration_ms = backup.mark.duration_ms = 5000;
+    setup(NULL);
+    tell(0, (struct fact){ .kind = FACT_PROCESS, .who = B, .identity = "b", .lease_ns = SECONDS(5) });
+    writes(0, 0.1, A, ELECTION_ACQUIRE);
+    if (has_seen_the_longer_one)
+        sees(0.2, B);
+    writes(20, 20.1, A, ELECTION_RENEW);
+    operator_leaves(21, backup);
+    sees(21.1, B);
+    writes(26.2, 26.3, B, ELECTION_ACQUIRE);
+}
+
+static void a_longer_lease_excuses_only_a_candidate_that_has_never_seen_it(void **state)
+{
+    (void)state;
+    waits_for_a_shorter_lease(false);
+    assert_sound();
+    assert_int_equal(judge.counts.excused[LIMIT_LONGER_LEASE], 1);
+    waits_for_a_shorter_lease(true);
     assert_broken(CHECK_REPLACE);
 }
 
@@ -1326,6 +1437,12 @@ int main(void)
         cmocka_unit_test_setup(an_elector_that_reads_true_stamps_is_no_excuse, setup),
         cmocka_unit_test_setup(an_elector_whose_clock_is_ahead_of_the_holders_is_excused, setup),
         cmocka_unit_test_setup(an_elector_whose_clock_agrees_with_the_holders_is_no_excuse, setup),
+        cmocka_unit_test_setup(an_excuse_ends_when_the_old_leader_is_told, setup),
+        cmocka_unit_test_setup(an_excuse_ends_with_the_lease_of_the_old_leader, setup),
+        cmocka_unit_test_setup(a_clock_excuses_only_as_much_as_it_is_ahead, setup),
+        cmocka_unit_test_setup(an_edit_that_leaves_the_record_excuses_no_elector, setup),
+        cmocka_unit_test_setup(only_a_fast_clock_excuses_an_early_write, setup),
+        cmocka_unit_test_setup(a_longer_lease_excuses_only_a_candidate_that_has_never_seen_it, setup),
         cmocka_unit_test_setup(an_invisible_renewal_within_a_second_is_excused, setup),
         cmocka_unit_test_setup(an_invisible_renewal_after_a_second_is_no_excuse, setup),
         cmocka_unit_test_setup(an_elector_that_counts_a_shorter_lease_of_its_own_is_excused, setup),
