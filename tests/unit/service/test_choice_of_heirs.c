@@ -138,7 +138,7 @@ static void slow_writes_leave_heirs_with_each_deadline_and_interval(void **state
                     int deadline_ms = leases_s[i] * S / 100 * deadlines_percent[k], percent_ms = deadline_ms / 100;
                     snprintf(options, sizeof options, "--lease-duration %ds --renew-deadline %dms --renew-interval %dms" OUTLIVE,
                              leases_s[i], deadline_ms, percent_ms * intervals_percent[n]);
-                    begin_alone(options, percent_ms, deadline_ms, 0);
+                    begin_alone(options, percent_ms, leases_s[i] * S, 0);
                     stage.write_ms = percent_ms * (slowest_percent * thirds / 3);
                     add_standbys(options, 3 * deadline_ms);
                     EXPECT(is_heir(b) && is_heir(c));
