@@ -2,6 +2,7 @@
 """What many groups cost in one process that leads them all: ours by both locks, and client-go, one after the other on one kube-apiserver.
 
     tests/python bench/groups.py --build build/release [--json FOLDER] [--groups 100,1000] [--seconds 20] [--slow]
+    tests/python bench/groups.py --build build/release --loads OLD_BUILD... [--rounds 6]
 
 Requests are those of the server's counters, six PUTs of a Lease a minute among them that the server makes for itself. CPU is that of all
 threads by the scheduler's account. Memory a group is what N groups have more than one, by N - 1. `lost` are terms that had to begin anew: any
@@ -10,13 +11,18 @@ says that the machine was too busy, and that the other figures are of no use.
 With --slow, a proxy delays each answer once all groups are led and have settled. A leader only writes, so this is a server with slow writes.
 `connections` were opened meanwhile. `lost` is counted after the delay, once the server shows a leader of every Lease. Then the delay returns,
 and `unreleased` Leases still had a holder after TERM.
+
+With --loads, the library plays LOADS beside those of other builds, and fails if it loses more terms. Run it after each change of the rules for
+connections in src/http: a cure for one of these loads can harm another.
 """
 import argparse
 import pathlib
+import sys
 import tempfile
 import time
 from datetime import UTC, datetime, timedelta
 
+import loads
 import results
 from crowd import OURS, PEER, Counts, Crowd, World
 from interop.realserver import ADMIN, RealServer
@@ -27,6 +33,14 @@ ALL_LEAD_WITHIN_S = 120
 SETTLE_S = 8  # watches stand, and the first renewals have been
 IDLE_CLOSED_S = 15  # the further connections that the acquisitions have opened are closed again
 SLOW = ((256, 500), (500, 150), (1000, 150))  # Leases, and milliseconds for a write
+LOADS = {
+    "dear handshakes": loads.Load(leases=200, write_ms=10, millicores=50, hang_s=2),
+    "dear handshakes on a throttled host": loads.Load(leases=90, write_ms=10, millicores=100, busy_threads=2),
+    "a throttled host": loads.Load(leases=100, write_ms=30, millicores=200, period_ms=250, busy_threads=2),
+    "a throttled host without TLS": loads.Load(leases=200, write_ms=10, millicores=100, busy_threads=2, scheme="http"),
+    "slow writes": loads.Load(leases=256, write_ms=500),
+    "hanging connections": loads.Load(leases=256, write_ms=150, freezes=True),
+}
 MEASURES = {"groups_lease": ("lease", "leases", (OURS, PEER)), "groups_configmap": ("configmap", "configmaps", (OURS,))}
 
 
@@ -125,7 +139,11 @@ def main():
     parser.add_argument("--groups", default="100,1000")
     parser.add_argument("--seconds", type=float, default=20, help="for which costs are counted")
     parser.add_argument("--slow", action="store_true", help="print the results of slow writes instead")
+    parser.add_argument("--loads", nargs="+", type=pathlib.Path, metavar="OLD_BUILD", help="compare lost terms with these optimized builds instead")
+    parser.add_argument("--rounds", type=int, default=6, help="of each load")
     options = parser.parse_args()
+    if options.loads:
+        sys.exit(not loads.compare(LOADS, pathlib.Path(options.build).resolve(), options.loads, options.rounds))
     machine, values = results.machine(), {}
     print(f"{machine}; one process leads N groups, a kube-apiserver with etcd beside it")
     with tempfile.TemporaryDirectory(prefix="leasehold-bench-") as folder, RealServer() as server:

@@ -142,13 +142,41 @@ static void send_a_long_queue(void)
         start(i, "/held", PATIENCE_NS);
 }
 
-static void unread_answers_do_not_open_the_window(void **state)
+/* Reads the answers, as if the requests had been queued for `queued_ns`, and the window had this size. */
+static bool does_own_delay_widen(bool has_tls, int64_t queued_ns, unsigned extra)
 {
-    (void)state;
     answer_while_the_loop_stands(send_a_long_queue, IN_FLIGHT, PATIENCE_NS);
+    client.config.tls = has_tls; /* the open connections stay plain */
+    client.transport->lanes[HTTP_LANE_LOCK].window = (struct window){ .extra = extra, .closes_ns = LEASEHOLD_NEVER };
+    for (struct transport_call *call = client.transport->calls; call; call = call->next)
+        call->started_ns = call->left_ns - queued_ns;
     for (unsigned i = 0; i < IN_FLIGHT; i++)
         client_finish(&client, &probes[i]);
-    assert_int_equal(lane()->window.answer_ns, 0);
+    return lane()->window.answer_ns >= OWN_DELAY_NS;
+}
+
+static void unread_answers_cost_no_handshake_while_there_is_time(void **state)
+{
+    (void)state;
+    assert_false(does_own_delay_widen(true, WINDOW_URGENT_NS, 0));
+}
+
+static void unread_answers_open_the_window_if_the_queue_is_old(void **state)
+{
+    (void)state;
+    assert_true(does_own_delay_widen(true, WINDOW_URGENT_NS + 1, 0));
+}
+
+static void unread_answers_open_the_window_at_once_without_tls(void **state)
+{
+    (void)state;
+    assert_true(does_own_delay_widen(false, 0, 0));
+}
+
+static void unread_answers_do_not_widen_a_larger_window(void **state)
+{
+    (void)state;
+    assert_false(does_own_delay_widen(false, 0, WINDOW_OWN_MAX));
 }
 
 static void send_one_that_gets_late(void)
@@ -207,7 +235,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         STORY(unread_answers_allow_no_further_connection),
-        STORY(unread_answers_do_not_open_the_window),
+        STORY(unread_answers_cost_no_handshake_while_there_is_time),
+        STORY(unread_answers_open_the_window_if_the_queue_is_old),
+        STORY(unread_answers_open_the_window_at_once_without_tls),
+        STORY(unread_answers_do_not_widen_a_larger_window),
         STORY(a_late_request_with_an_unread_answer_does_not_hang),
         STORY(a_timeout_with_an_unread_answer_keeps_idle_connections),
         STORY(a_silent_server_is_noticed_in_the_first_turn_after_a_delay),

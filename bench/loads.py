@@ -1,0 +1,146 @@
+"""Counts the terms that one process with many Leases loses under a load. groups.py has the table of loads.
+
+Each process has a development server of its own, behind a proxy. A CPU limit needs root.
+"""
+from __future__ import annotations
+
+import concurrent.futures
+import contextlib
+import dataclasses
+import logging
+import multiprocessing
+import pathlib
+import ssl
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Iterator, Mapping
+from datetime import UTC, datetime
+
+from support.process import die_with_parent, wait_for
+from support.proxy import Proxy
+from support.server import DevServer
+
+LEASES = "/apis/coordination.k8s.io/v1/namespaces/default/leases"
+PATIENCE_S = 60
+WINDOW_CLOSED_S = 12  # the connections that the acquisitions have opened are closed again
+LOAD_S, FAULT_AFTER_S = 30, 8
+CGROUPS = pathlib.Path("/sys/fs/cgroup")
+FRONT = pathlib.Path(__file__).resolve().parents[1] / "tests" / "tls_front.py"
+
+
+@dataclasses.dataclass(frozen=True)
+class Load:
+    leases: int
+    write_ms: int
+    millicores: int = 0  # the CPU limit; 0: none
+    period_ms: int = 100  # of that limit. A longer one, with fewer Leases, stands for a faster processor
+    busy_threads: int = 0  # of the application, within that limit
+    hang_s: float = 0  # the server hangs once
+    freezes: bool = False  # all open connections hang for good
+    scheme: str = "https"
+
+
+@contextlib.contextmanager
+def cpu_limit(load: Load, pids: list[int]) -> Iterator[None]:
+    """The highest weight lets the processes use their quota at the start of each period, also on a busy machine."""
+    has_v1 = (CGROUPS / "cpu" / "cpu.shares").exists()
+    parent, quota_us = CGROUPS / "cpu" if has_v1 else CGROUPS, load.millicores * load.period_ms
+    period_us = load.period_ms * 1000
+    files = ({"cpu.cfs_period_us": period_us, "cpu.cfs_quota_us": quota_us, "cpu.shares": 262144} if has_v1 else
+             {"cpu.max": f"{quota_us} {period_us}", "cpu.weight": 10000})
+    cgroup = pathlib.Path(tempfile.mkdtemp(prefix="leasehold-bench-", dir=parent))
+    try:
+        for name, value in files.items():
+            (cgroup / name).write_text(str(value))
+        for pid in pids:
+            (cgroup / "cgroup.procs").write_text(str(pid))
+        yield
+    finally:
+        for member in (cgroup / "cgroup.procs").read_text().split():
+            (parent / "cgroup.procs").write_text(member)
+        cgroup.rmdir()
+
+
+@contextlib.contextmanager
+def running(command: list[str], environment: Mapping[str, str], out: int) -> Iterator[int]:
+    with subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL, stdout=out, stderr=subprocess.DEVNULL, preexec_fn=die_with_parent) as process:
+        try:
+            yield process.pid
+        finally:
+            process.kill()
+
+
+def apply(load: Load, pid: int, server: DevServer, proxy: Proxy) -> None:
+    with contextlib.ExitStack() as stack:
+        spinners = [stack.enter_context(running(["/bin/sh", "-c", "while :; do :; done"], {}, subprocess.DEVNULL)) for _ in range(load.busy_threads)]
+        if load.millicores:
+            stack.enter_context(cpu_limit(load, [pid, *spinners]))
+        server.fault(action="delay", verb="update", ms=load.write_ms)
+        time.sleep(FAULT_AFTER_S)
+
+        if load.freezes:
+            proxy.freeze_connections()
+        if load.hang_s:
+            proxy.hang()
+            time.sleep(load.hang_s)
+            proxy.heal()
+        time.sleep(LOAD_S - FAULT_AFTER_S - load.hang_s)
+    server.request("DELETE", "/leasehold/faults")
+
+
+def wait_until_all_renew(server: DevServer) -> None:
+    """Only a leader renews, so each term that was lost has then begun anew."""
+    healed = datetime.now(UTC)
+
+    def is_renewed(lease: Mapping[str, Mapping[str, str]]) -> bool:
+        spec = lease["spec"]
+        return bool(spec.get("holderIdentity")) and datetime.fromisoformat(spec["renewTime"]) > max(healed, datetime.fromisoformat(spec["acquireTime"]))
+
+    wait_for(lambda: all(map(is_renewed, server.request("GET", LEASES)["items"])), "a renewal of each Lease", PATIENCE_S, 1)
+
+
+def lost_terms(load: Load, build: pathlib.Path, library: pathlib.Path, certificates: pathlib.Path) -> int:
+    """`library` is a folder with the libleasehold.so that is measured."""
+    logging.disable()  # asyncio complains of each connection that ends within its handshake
+    sys.unraisablehook = lambda _: None
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(certificates / "server.pem", certificates / "server.key")
+    with DevServer(build / "leasehold", "--enable-faults") as server, Proxy(server.port) as proxy, tempfile.NamedTemporaryFile() as out:
+        proxy.tls = (tls, None) if load.scheme == "https" else None
+        environment = {"LD_LIBRARY_PATH": str(library), "KUBECONFIG": "/dev/null", "LEASEHOLD_SERVER": f"{load.scheme}://127.0.0.1:{proxy.port}",
+                       "LEASEHOLD_CERTIFICATE_AUTHORITY": str(certificates / "ca.pem")}
+
+        def terms() -> int:
+            return pathlib.Path(out.name).read_text().count("\n")
+
+        with running([str(build / "tests" / "bench_many_groups"), "lease", "1", str(load.leases), "g"], environment, out.fileno()) as pid:
+            wait_for(lambda: terms() >= load.leases, "a leader of each Lease", PATIENCE_S, 0.2)
+            time.sleep(WINDOW_CLOSED_S)
+            before = terms()
+            apply(load, pid, server, proxy)
+            wait_until_all_renew(server)
+            return terms() - before
+
+
+def compare(loads: Mapping[str, Load], build: pathlib.Path, others: list[pathlib.Path], rounds: int) -> bool:
+    """Plays each load with all libraries at the same time. Returns false if our median loses more than the worst round of another one."""
+    libraries = [(folder / "src" / "library" / "libleasehold.so").resolve(strict=True) for folder in (build, *others)]
+    is_good = True
+    with tempfile.TemporaryDirectory() as folder, concurrent.futures.ProcessPoolExecutor(len(libraries), multiprocessing.get_context("spawn")) as pool:
+        subprocess.run([sys.executable, FRONT, "certificates", folder], check=True)
+        for name, load in loads.items():
+            lost: list[list[int]] = [[] for _ in libraries]
+            for _ in range(rounds):
+                runs = [pool.submit(lost_terms, load, build, library.parent, pathlib.Path(folder)) for library in libraries]
+                for counts, run in zip(lost, runs, strict=True):
+                    counts.append(run.result())
+
+            is_worse = any(statistics.median(lost[0]) > max(counts) for counts in lost[1:])
+            is_good = is_good and not is_worse
+            print(f"{name}{': WORSE' if is_worse else ''}")
+            for library, counts in zip(libraries, lost, strict=True):
+                print(f"  {library.name} loses {counts} terms of {load.leases} Leases", flush=True)
+    return is_good
