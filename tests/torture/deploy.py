@@ -38,6 +38,8 @@ class Scene:
         self.said: list[str] = []
         self.record: Object = {}  # of the leader, before the fault
         self.deaf: set[str] = set()  # candidates that hear nothing from the server
+        self.silent: set[str] = set()  # those of them that can open new connections
+        self.edited = 0.0  # when the tool had ended
         self.has_new_pod = draw.random() < 0.5
         self.pod: subprocess.Popen[bytes] | None = None
         self.pod_began, self.pod_version = 0.0, 0
@@ -74,12 +76,13 @@ class Scene:
         leader, net = holder(self.record), self.world.net
         cut: set[str] = self.draw.choice([set(), {leader}, {leader}, {leader, *self.heirs()}])
         silent = {name for name in NAMES if self.draw.random() < 0.25} - cut
-        self.deaf = cut | silent
+        self.deaf, self.silent = cut | silent, silent
         self.said += [f"{leader} leads", *(f"{'+'.join(sorted(names))} {what}" for names, what in ((cut, "cut off"), (silent, "with a silent watch")) if names)]
         with contextlib.ExitStack() as stack:
             for name in self.deaf:
                 stack.enter_context(net.without_server(name, only_open_connections=name in silent))
             yield
+            self.edited = boottime()
             self.start_pod()
             time.sleep((2 if self.world.outlive else 1) * LONGEST_LEASE_S + 1)
 
@@ -154,7 +157,9 @@ class Scene:
         if not seconds or NEW_POD not in holders:
             return
         acquired = holders.index(NEW_POD)
-        facts = Overlap(seconds, self.record["spec"]["leaseDurationSeconds"], could_see_leader=leader in holders[:acquired],
+        facts = Overlap(seconds, after_edit_s=old[0][1] - self.edited, lease_s=self.record["spec"]["leaseDurationSeconds"],
+                        short_lease_s=note(self.record, "term").get("heirLeaseMs", 0) / 1000, leader_hears=leader not in self.deaf,
+                        heir_reaches_server=bool(self.heirs() & self.silent), could_see_leader=leader in holders[:acquired],
                         found=state(versions[acquired - 1]), outlives=bool(self.world.outlive), has_waited=new[0][0] - self.pod_began >= LONGEST_LEASE_S,
                         heirs_are_cut_off=bool(self.heirs()) and {leader, *self.heirs()} <= self.deaf)
         if limit := limit_of(facts):

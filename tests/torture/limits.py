@@ -8,26 +8,39 @@ from __future__ import annotations
 from typing import NamedTuple
 
 NEWCOMER, UNINFORMED_HEIRS = LIMITS = ("newcomer", "uninformed-heirs")
+NOTICE_S = 1.0  # the manual says milliseconds; the rest is for a busy machine
 
 
 class Overlap(NamedTuple):
     """A candidate has acquired the lock while the leader worked."""
 
     seconds: float
+    after_edit_s: float  # so long after the change of the lock, the leader still worked
     lease_s: float  # in the leader's record
+    short_lease_s: float  # the same for its heirs
+    leader_hears: bool  # its watch works
     could_see_leader: bool  # the lock had a record of the leader's term at some time in the life of the candidate
     found: str  # what the candidate has replaced: missing, empty, released or held
     outlives: bool  # it has --outlive
     has_waited: bool  # for its short lease
     heirs_are_cut_off: bool  # the leader has heirs, and neither they nor the leader heard from the API server
+    heir_reaches_server: bool  # only the watch of that heir was silent
+
+
+def is_too_long(overlap: Overlap) -> bool:
+    """Whether the leader has worked for longer than the manual says."""
+    if overlap.leader_hears:
+        return overlap.seconds > NOTICE_S
+    return overlap.after_edit_s > overlap.lease_s
 
 
 def limit_of(overlap: Overlap) -> str | None:
     """None: nothing excuses it."""
-    if overlap.could_see_leader or overlap.found == "held" or overlap.seconds > overlap.lease_s:
+    if overlap.could_see_leader or overlap.found == "held" or is_too_long(overlap):
         return None
     if not overlap.outlives or overlap.found == "released":
         return NEWCOMER
     # With --outlive no candidate creates the lock. While it waits on an empty one, an heir that sees this ends the work of the leader.
     is_careful = overlap.found == "empty" and overlap.has_waited
-    return UNINFORMED_HEIRS if is_careful and overlap.heirs_are_cut_off else None
+    is_brief = not overlap.heir_reaches_server or overlap.seconds <= overlap.short_lease_s * 2 / 3
+    return UNINFORMED_HEIRS if is_careful and overlap.heirs_are_cut_off and is_brief else None
