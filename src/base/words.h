@@ -1,10 +1,15 @@
-/* Looks for a text in a list of words that ends with NULL. The list itself may be NULL. */
+/* Compares a text with words. A list of words ends with NULL, and may be NULL itself. */
 #ifndef LEASEHOLD_BASE_WORDS_H
 #define LEASEHOLD_BASE_WORDS_H
 
 #include <stdbool.h>
 #include <string.h>
 #include <strings.h>
+
+static inline bool words_begin_with(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0;
+}
 
 static inline bool words_have(const char *const *words, const char *text)
 {

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/append.h"
+#include "base/words.h"
 #include "camel/keys.h"
 #include "camel/names.h"
 #include "settings/labels.h"
@@ -45,11 +46,6 @@ static int locate(struct reading *r, const struct entry *e, int error)
     return error == LEASEHOLD_ERR_OPTION ? entries_fail(r->all, "%s: %s", e->origin, r->o->error) : error;
 }
 
-static bool is_prefixed(const struct key *key)
-{
-    return strncmp(key->name, CAMEL_PREFIX, strlen(CAMEL_PREFIX)) == 0;
-}
-
 /* ---- Camel's keys ---- */
 
 /* Adds KEY=VALUE to the selector, in place of another value of that key. */
@@ -72,7 +68,7 @@ static int add_label(leasehold_options *o, const char *label)
 static int set_camels(struct reading *r, const struct entry *e, const struct key *key, const char *value)
 {
     char *translated = r->camel.value, message[MESSAGE_MAX];
-    bool is_prefix = key->id == SETTING_LOCK_NAME && is_prefixed(key);
+    bool is_prefix = key->id == SETTING_LOCK_NAME && words_begin_with(key->name, CAMEL_PREFIX);
     if (!value[0] && key->id != SETTING_SELECTOR)
         return 0;
     int error = camel_translate(key->name, value, &r->camel, r->o->error);
@@ -104,7 +100,7 @@ static int note_camels(struct reading *r, const struct entry *e, const struct ke
 {
     if (!r->first_of_camel)
         r->first_of_camel = e;
-    r->configures_service |= is_prefixed(key);
+    r->configures_service |= words_begin_with(key->name, CAMEL_PREFIX);
     if (strcmp(key->name, CAMEL_PREFIX "labelKey") == 0)
         r->label_key = e;
     if (strcmp(key->name, CAMEL_PREFIX "labelValue") == 0)

@@ -5,15 +5,11 @@
 #include <string.h>
 
 #include "base/append.h"
+#include "base/words.h"
 #include "inject/running.h"
 #include "inject/tree.h"
 
 enum { SIDECARS_MINOR = 29 }; /* Kubernetes 1.29 is the first to run an init container beside the others */
-
-static bool begins_with(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
-}
 
 /* ---- the workload ---- */
 
@@ -109,7 +105,7 @@ static bool is_bookkeeping(const char *name)
     static const char *const prefixes[] = { "kubectl.kubernetes.io/", "meta.helm.sh/", "argocd.argoproj.io/",
                                             "openshift.io/internal-registry-", "default-dockercfg-" };
     for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
-        if (begins_with(name, prefixes[i]))
+        if (words_begin_with(name, prefixes[i]))
             return true;
     return false;
 }
@@ -209,7 +205,7 @@ static void judge_pods(struct doctor_report *r, const struct facts *f, const str
 
 static bool follows(const char *text, const char *at, const char *prefix)
 {
-    return (size_t)(at - text) >= strlen(prefix) && begins_with(at - strlen(prefix), prefix);
+    return (size_t)(at - text) >= strlen(prefix) && words_begin_with(at - strlen(prefix), prefix);
 }
 
 /* `text` may be a script for a shell. Options such as --leader-elect-lease-duration or --leader-elect=false do not count. */
@@ -218,7 +214,7 @@ static bool turns_on_election(const char *text)
     static const char option[] = "-leader-elect";
     for (const char *at = strstr(text, option); at; at = strstr(at + 1, option)) {
         const char *end = at + strlen(option);
-        end += begins_with(end, "ion") ? strlen("ion") : 0;
+        end += words_begin_with(end, "ion") ? strlen("ion") : 0;
         bool is_negated = follows(text, at, "-no") || follows(text, at, "-disable");
         bool is_on = *end == '=' ? end[1] && strchr("tT1", end[1]) : strchr(" \t\n;", *end) != NULL;
         if (is_on && !is_negated)
@@ -244,7 +240,7 @@ static void judge_election(struct doctor_report *r, const struct inject *j)
 static void judge_version(struct doctor_report *r, const struct facts *f, const struct inject *j)
 {
     const char *version = tree_text(f->version, "gitVersion");
-    long minor = begins_with(version, "v1.") ? strtol(version + strlen("v1."), NULL, 10) : 0;
+    long minor = words_begin_with(version, "v1.") ? strtol(version + strlen("v1."), NULL, 10) : 0;
     if (!running_has_releaser(j->workload))
         return;
 

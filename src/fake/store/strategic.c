@@ -1,5 +1,6 @@
 #include "fake/store/strategic.h"
 
+#include "base/words.h"
 #include "fake/store/json.h"
 #include "wire/object.h"
 
@@ -22,11 +23,6 @@ static json_t *refuse(struct merging *m, const struct schema_place *at, const ch
     schema_path(at, path);
     snprintf(m->error, m->error_size, "strategic merge patch at \"%.100s\": %s", path, why);
     return NULL;
-}
-
-static bool begins(const char *text, const char *start)
-{
-    return strncmp(text, start, strlen(start)) == 0;
 }
 
 static bool has_directive(const json_t *patch, const char *directive)
@@ -131,7 +127,7 @@ static int apply_list_directive(struct merging *m, const struct schema_place *at
 {
     size_t i;
     json_t *item;
-    bool is_order = begins(name, set_order);
+    bool is_order = words_begin_with(name, set_order);
     const char *list_name = name + (is_order ? sizeof set_order : sizeof delete_from) - 1;
     json_t *list = json_object_get(merged, list_name);
 
@@ -200,7 +196,7 @@ static int merge_member(struct merging *m, const struct schema_place *at, json_t
 
 static bool is_list_directive(const char *name)
 {
-    return begins(name, set_order) || begins(name, delete_from);
+    return words_begin_with(name, set_order) || words_begin_with(name, delete_from);
 }
 
 static json_t *merge_object(struct merging *m, const struct schema_place *at, const json_t *target, const json_t *patch)
