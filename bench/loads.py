@@ -25,6 +25,7 @@ from support.server import DevServer
 
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/default/leases"
 PATIENCE_S = 60
+RECOVERY_S = 12  # longer than a term without a renewal
 WINDOW_CLOSED_S = 12  # the connections that the acquisitions have opened are closed again
 LOAD_S, FAULT_AFTER_S = 30, 8
 CGROUPS = pathlib.Path("/sys/fs/cgroup")
@@ -91,15 +92,16 @@ def apply(load: Load, pid: int, server: DevServer, proxy: Proxy) -> None:
     server.request("DELETE", "/leasehold/faults")
 
 
-def wait_until_all_renew(server: DevServer) -> None:
-    """Only a leader renews, so each term that was lost has then begun anew."""
-    healed = datetime.now(UTC)
+def count_without_leader(server: DevServer) -> int:
+    """Waits for a renewal of each Lease, and returns how many get none. The others have a new term if they have lost theirs."""
+    healed, end = datetime.now(UTC), time.monotonic() + RECOVERY_S
 
-    def is_renewed(lease: Mapping[str, Mapping[str, str]]) -> bool:
-        spec = lease["spec"]
+    def is_renewed(spec: Mapping[str, str]) -> bool:
         return bool(spec.get("holderIdentity")) and datetime.fromisoformat(spec["renewTime"]) > max(healed, datetime.fromisoformat(spec["acquireTime"]))
 
-    wait_for(lambda: all(map(is_renewed, server.request("GET", LEASES)["items"])), "a renewal of each Lease", PATIENCE_S, 1)
+    while (count := sum(not is_renewed(lease["spec"]) for lease in server.request("GET", LEASES)["items"])) and time.monotonic() < end:
+        time.sleep(1)
+    return count
 
 
 def lost_terms(load: Load, build: pathlib.Path, library: pathlib.Path, certificates: pathlib.Path) -> int:
@@ -121,8 +123,7 @@ def lost_terms(load: Load, build: pathlib.Path, library: pathlib.Path, certifica
             time.sleep(WINDOW_CLOSED_S)
             before = terms()
             apply(load, pid, server, proxy)
-            wait_until_all_renew(server)
-            return terms() - before
+            return count_without_leader(server) + terms() - before
 
 
 def compare(loads: Mapping[str, Load], build: pathlib.Path, others: list[pathlib.Path], rounds: int) -> bool:

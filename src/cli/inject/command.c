@@ -20,7 +20,7 @@ struct setting inject_flags[INJECT_FLAGS + 1] = {
                          .traits = SETTING_IS_NEWER },
     [FLAG_LIVE] = { "live", 0, NULL,
                     .help = "ask the cluster that --kubeconfig, --context and -n choose. With it, inject prints the step that is safe now, "
-                            "and preflight checks both steps and runs the Pod. -v prints all findings",
+                            "and preflight checks both steps and runs the Pod, with all findings if -v is given",
                     .traits = SETTING_IS_NEWER },
 };
 

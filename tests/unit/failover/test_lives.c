@@ -1,6 +1,7 @@
 /* After failed requests, a healthy standby takes over in time. See "Lives with failing requests" in docs/internals/simulator.md.
  *
  * Usage: test_failover_lives [LIVES [FIRST_SEED]]
+ * It prints the mean and the largest value of each measure: gaps, time until the shares are even, moves and requests.
  * With TRACE=1, it prints the history, and with TRACE=2 also each request. With MEASURES=1, it prints a line for each life. */
 #include <inttypes.h>
 #include <setjmp.h>
