@@ -33,11 +33,10 @@ enum fact_kind {
     FACT_WORK_ENDS,   /* the last worker of (who, term) is dead, or its machine sleeps */
     FACT_SAMPLE,      /* another thread of `who` called is_leading at `sent`; flag: the result */
     FACT_STORED,      /* a write of (who, term) with this token reached the store of its work; flag: it was accepted */
-    FACT_ADRIFT, /* the clock rates of `who` are off by more than rho, so that the promises which depend on clocks do not hold; flag: both
-                    clocks are fast */
-    FACT_FROZEN, /* `who` does nothing until `sent`, but its work may run */
-    FACT_FAULT,  /* a fault begins, or ends if `flag` is set; note: which fault */
-    FACT_HEALED, /* all faults have ended; there must be a leader by `sent` */
+    FACT_ADRIFT,      /* the clock rates of `who` are off by more than rho, so promises by clocks do not hold; flag: both are fast */
+    FACT_FROZEN,      /* `who` does nothing until `sent`, but its work may run */
+    FACT_FAULT,       /* a fault begins, or ends if `flag` is set; note: which fault */
+    FACT_HEALED,      /* all faults have ended; there must be a leader by `sent` */
     FACT_END,
     /* Only with --rollouts. */
     FACT_TIME,     /* time has passed */

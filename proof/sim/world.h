@@ -309,7 +309,7 @@ struct world {
     /* Of core. */
     struct lock lock;
     struct withdrawals note;
-    bool existed;                                /* while a change is broadcast: before it */
+    bool existed;                                /* the lock exists; during a broadcast: it did before the change */
     struct lock_answer history[SIM_HISTORY_MAX]; /* the last states of the lock, for watches */
     int history_count;
     /* Of bytes. */

@@ -146,7 +146,8 @@ static void send_a_long_queue(void)
 static bool does_own_delay_widen(bool has_tls, int64_t queued_ns, unsigned extra)
 {
     answer_while_the_loop_stands(send_a_long_queue, IN_FLIGHT, PATIENCE_NS);
-    client.config.tls = has_tls; /* the open connections stay plain */
+    client.config.tls = has_tls; /* the answers that wait stay plain */
+    assert_int_equal(kube_certificates_new(&client.config, &client.transport->certificates), 0);
     client.transport->lanes[HTTP_LANE_LOCK].window = (struct window){ .extra = extra, .closes_ns = LEASEHOLD_NEVER };
     for (struct transport_call *call = client.transport->calls; call; call = call->next)
         call->started_ns = call->left_ns - queued_ns;
