@@ -62,6 +62,7 @@ class Pod:
         def expand(word: str) -> str:
             for mount in container["volumeMounts"]:
                 word = word.replace(mount["mountPath"], str(self.folder / mount["name"]))
+            word = re.sub(r"(--outlive-address)=:\d+$", r"\1=127.0.0.1:0", word)  # free_port() reserves no port for UDP
             word = re.sub(r"=:\d+$", f"=127.0.0.1:{self.port}", word)
             return re.sub(r"\$\((\w+)\)", lambda name: variables[name[1]], word)
         return self.w.spawn(*before, *map(expand, container["command"] + container.get("args", [])), environment=variables)
