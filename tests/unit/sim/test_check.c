@@ -1165,10 +1165,11 @@ static void only_a_fast_clock_excuses_an_early_write(void **state)
 }
 
 /* b has a lease of 5 s. It finds an old backup with such a lease, and waits for that. It may have seen a's lease of 15 s long before. */
-static void waits_for_a_shorter_lease(bool has_seen_the_longer_one)
+static void waits_for_a_shorter_lease(bool has_seen_the_longer_one, bool is_marked)
 {
     struct record backup = held("c", 1);
     backup.duration_ms = backup.mark.duration_ms = 5000;
+    backup.mark.names_holder = is_marked;
     setup(NULL);
     tell(0, (struct fact){ .kind = FACT_PROCESS, .who = B, .identity = "b", .lease_ns = SECONDS(5) });
     writes(0, 0.1, A, ELECTION_ACQUIRE);
@@ -1183,10 +1184,12 @@ static void waits_for_a_shorter_lease(bool has_seen_the_longer_one)
 static void a_longer_lease_excuses_only_a_candidate_that_has_never_seen_it(void **state)
 {
     (void)state;
-    waits_for_a_shorter_lease(false);
+    waits_for_a_shorter_lease(false, false);
     assert_sound();
     assert_int_equal(judge.counts.excused[LIMIT_LONGER_LEASE], 1);
-    waits_for_a_shorter_lease(true);
+    waits_for_a_shorter_lease(true, true); /* no author tells it from a later leader */
+    assert_sound();
+    waits_for_a_shorter_lease(true, false);
     assert_broken(CHECK_REPLACE);
 }
 
