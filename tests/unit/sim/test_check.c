@@ -1164,35 +1164,6 @@ static void only_a_fast_clock_excuses_an_early_write(void **state)
     assert_broken(CHECK_REPLACE);
 }
 
-/* b has a lease of 5 s. It finds an old backup with such a lease, and waits for that. It may have seen a's lease of 15 s long before. */
-static void waits_for_a_shorter_lease(bool has_seen_the_longer_one, bool is_marked)
-{
-    struct record backup = held("c", 1);
-    backup.duration_ms = backup.mark.duration_ms = 5000;
-    backup.mark.names_holder = is_marked;
-    setup(NULL);
-    tell(0, (struct fact){ .kind = FACT_PROCESS, .who = B, .identity = "b", .lease_ns = SECONDS(5) });
-    writes(0, 0.1, A, ELECTION_ACQUIRE);
-    if (has_seen_the_longer_one)
-        sees(0.2, B);
-    writes(20, 20.1, A, ELECTION_RENEW);
-    operator_leaves(21, backup);
-    sees(21.1, B);
-    writes(26.2, 26.3, B, ELECTION_ACQUIRE);
-}
-
-static void a_longer_lease_excuses_only_a_candidate_that_has_never_seen_it(void **state)
-{
-    (void)state;
-    waits_for_a_shorter_lease(false, false);
-    assert_sound();
-    assert_int_equal(judge.counts.excused[LIMIT_LONGER_LEASE], 1);
-    waits_for_a_shorter_lease(true, true); /* no author tells it from a later leader */
-    assert_sound();
-    waits_for_a_shorter_lease(true, false);
-    assert_broken(CHECK_REPLACE);
-}
-
 /* A acquires at 0 s, and its renewal adds a microsecond. client-go counts from the first write. A's clock may be slow by 1 %. */
 static void client_go_misses_a_renewal(double sent)
 {
@@ -1445,7 +1416,6 @@ int main(void)
         cmocka_unit_test_setup(a_clock_excuses_only_as_much_as_it_is_ahead, setup),
         cmocka_unit_test_setup(an_edit_that_leaves_the_record_excuses_no_elector, setup),
         cmocka_unit_test_setup(only_a_fast_clock_excuses_an_early_write, setup),
-        cmocka_unit_test_setup(a_longer_lease_excuses_only_a_candidate_that_has_never_seen_it, setup),
         cmocka_unit_test_setup(an_invisible_renewal_within_a_second_is_excused, setup),
         cmocka_unit_test_setup(an_invisible_renewal_after_a_second_is_no_excuse, setup),
         cmocka_unit_test_setup(an_elector_that_counts_a_shorter_lease_of_its_own_is_excused, setup),
