@@ -34,7 +34,7 @@ SETTLE_S = 8  # watches stand, and the first renewals have been
 IDLE_CLOSED_S = 15  # the further connections that the acquisitions have opened are closed again
 SLOW = ((256, 500), (500, 150), (1000, 150))  # Leases, and milliseconds for a write
 LOADS = {
-    "dear handshakes": loads.Load(leases=200, write_ms=10, millicores=50, hang_s=2),
+    "dear handshakes": loads.Load(leases=200, write_ms=10, millicores=40),
     "dear handshakes on a throttled host": loads.Load(leases=90, write_ms=10, millicores=100, busy_threads=2),
     "a throttled host": loads.Load(leases=100, write_ms=30, millicores=200, period_ms=250, busy_threads=2),
     "a throttled host without TLS": loads.Load(leases=200, write_ms=10, millicores=100, busy_threads=2, scheme="http"),

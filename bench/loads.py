@@ -39,7 +39,6 @@ class Load:
     millicores: int = 0  # the CPU limit; 0: none
     period_ms: int = 100  # of that limit. A longer one, with fewer Leases, stands for a faster processor
     busy_threads: int = 0  # of the application, within that limit
-    hang_s: float = 0  # the server hangs once
     freezes: bool = False  # all open connections hang for good
     scheme: str = "https"
 
@@ -84,11 +83,7 @@ def apply(load: Load, pid: int, server: DevServer, proxy: Proxy) -> None:
 
         if load.freezes:
             proxy.freeze_connections()
-        if load.hang_s:
-            proxy.hang()
-            time.sleep(load.hang_s)
-            proxy.heal()
-        time.sleep(LOAD_S - FAULT_AFTER_S - load.hang_s)
+        time.sleep(LOAD_S - FAULT_AFTER_S)
     server.request("DELETE", "/leasehold/faults")
 
 

@@ -8,7 +8,7 @@
 
 enum {
     WINDOW_LONG_QUEUE = 16, /* the window opens only for more requests than this */
-    WINDOW_OWN_MAX = 8,     /* our own delays widen it up to this size */
+    WINDOW_URGENT_MAX = 8,  /* with TLS, our own delays widen it up to this size */
     WINDOW_EXTRA_MAX = HTTP_LATE_CONNECTIONS_MAX - HTTP_LOCK_CONNECTIONS_MAX,
 };
 #define WINDOW_QUEUE_NS NS_PER_S        /* all requests of the queue should be answered within this time */

@@ -168,16 +168,16 @@ static void unread_answers_open_the_window_if_the_queue_is_old(void **state)
     assert_true(does_own_delay_widen(true, WINDOW_URGENT_NS + 1, 0));
 }
 
-static void unread_answers_open_the_window_at_once_without_tls(void **state)
+static void unread_answers_always_widen_the_window_without_tls(void **state)
 {
     (void)state;
-    assert_true(does_own_delay_widen(false, 0, 0));
+    assert_true(does_own_delay_widen(false, 0, WINDOW_URGENT_MAX));
 }
 
 static void unread_answers_do_not_widen_a_larger_window(void **state)
 {
     (void)state;
-    assert_false(does_own_delay_widen(false, 0, WINDOW_OWN_MAX));
+    assert_false(does_own_delay_widen(true, WINDOW_URGENT_NS + 1, WINDOW_URGENT_MAX));
 }
 
 static void send_one_that_gets_late(void)
@@ -238,7 +238,7 @@ int main(void)
         STORY(unread_answers_allow_no_further_connection),
         STORY(unread_answers_cost_no_handshake_while_there_is_time),
         STORY(unread_answers_open_the_window_if_the_queue_is_old),
-        STORY(unread_answers_open_the_window_at_once_without_tls),
+        STORY(unread_answers_always_widen_the_window_without_tls),
         STORY(unread_answers_do_not_widen_a_larger_window),
         STORY(a_late_request_with_an_unread_answer_does_not_hang),
         STORY(a_timeout_with_an_unread_answer_keeps_idle_connections),
