@@ -19,7 +19,6 @@
 #include "base/thread.h"
 #include "cli/output/file.h"
 #include "cli/output/log.h"
-#include "cli/run/config.h"
 #include "kube/yaml_json.h"
 #include "supervisor/signals.h"
 #include "supervisor/supervisor.h"
@@ -67,13 +66,13 @@ static void __attribute__((noreturn)) become_command(const struct dev *d, pid_t 
 }
 
 /* CMD keeps LEASEHOLD_CONFIG for its other settings. A pipe is not read, since CMD would then find it empty. */
-static void warn_of_other_server(void)
+static void warn_of_other_server(const struct arguments *of_dev)
 {
     static const struct command client = { .name = "dev", .settings = SETTING_FOR_SERVER };
     const char *file = getenv("LEASEHOLD_CONFIG");
     struct arguments a;
     int code;
-    if (!file || file_is_special(file) || !flags_parse(&client, run_flags, true, 1, (char *[]){ "dev", NULL }, &a, &code))
+    if (!file || file_is_special(file) || !flags_parse(&client, of_dev->file_flags, true, 1, of_dev->words, &a, &code))
         return;
 
     bool names_kubeconfig = options_value(a.options, SETTING_KUBECONFIG)[0] && !getenv("LEASEHOLD_KUBECONFIG");
@@ -88,7 +87,6 @@ static int start_command(struct dev *d)
     const char *program = d->settings.command[0];
     int report[2];
     cli_log_program_fault("dev", program);
-    warn_of_other_server();
     if (pipe2(report, O_CLOEXEC) < 0)
         return dev_complain("cannot make a pipe to start", program, NULL);
 
@@ -201,6 +199,8 @@ int cli_dev(struct arguments *a)
     int result = dev_read_settings(a->words_count, a->words, &d.settings);
     if (result != DEV_GO_ON)
         return result;
+    if (d.settings.command)
+        warn_of_other_server(a);
 
     sigemptyset(&d.waited);
     for (size_t i = 0; i < sizeof signals / sizeof signals[0]; i++)
