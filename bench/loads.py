@@ -19,7 +19,7 @@ import time
 from collections.abc import Iterator, Mapping
 from datetime import UTC, datetime
 
-from support.process import die_with_parent, wait_for
+from support.process import wait_for
 from support.proxy import Proxy
 from support.server import DevServer
 
@@ -66,7 +66,8 @@ def cpu_limit(load: Load, pids: list[int]) -> Iterator[None]:
 
 @contextlib.contextmanager
 def running(command: list[str], environment: Mapping[str, str], out: int) -> Iterator[int]:
-    with subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL, stdout=out, stderr=subprocess.DEVNULL, preexec_fn=die_with_parent) as process:
+    command = ["setpriv", "--pdeathsig=KILL", *command]
+    with subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL, stdout=out, stderr=subprocess.DEVNULL) as process:
         try:
             yield process.pid
         finally:
