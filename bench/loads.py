@@ -49,8 +49,9 @@ def cpu_limit(load: Load, pids: list[int]) -> Iterator[None]:
     has_v1 = (CGROUPS / "cpu" / "cpu.shares").exists()
     parent, quota_us = CGROUPS / "cpu" if has_v1 else CGROUPS, load.millicores * load.period_ms
     period_us = load.period_ms * 1000
-    files = ({"cpu.cfs_period_us": period_us, "cpu.cfs_quota_us": quota_us, "cpu.shares": 262144} if has_v1 else
-             {"cpu.max": f"{quota_us} {period_us}", "cpu.weight": 10000})
+    files: dict[str, object] = (
+        {"cpu.cfs_period_us": period_us, "cpu.cfs_quota_us": quota_us, "cpu.shares": 262144} if has_v1 else
+        {"cpu.max": f"{quota_us} {period_us}", "cpu.weight": 10000})
     cgroup = pathlib.Path(tempfile.mkdtemp(prefix="leasehold-bench-", dir=parent))
     try:
         for name, value in files.items():
