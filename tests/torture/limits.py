@@ -31,7 +31,7 @@ def is_too_long(overlap: Overlap) -> bool:
     """Whether the leader has worked for longer than the manual says."""
     if overlap.leader_hears:
         return overlap.seconds > NOTICE_S
-    return overlap.after_edit_s > overlap.lease_s
+    return max(overlap.seconds, overlap.after_edit_s) > overlap.lease_s
 
 
 def limit_of(overlap: Overlap) -> str | None:

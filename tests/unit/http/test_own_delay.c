@@ -142,8 +142,8 @@ static void send_a_long_queue(void)
         start(i, "/held", PATIENCE_NS);
 }
 
-/* Reads the answers, as if the requests had been queued for `queued_ns`, and the window had this size. */
-static bool does_own_delay_widen(bool has_tls, int64_t queued_ns, unsigned extra)
+/* Reads the answers, as if the requests had been queued for `queued_ns`, and the window had this size. Returns its answer_ns. */
+static int64_t answer_ns_after(bool has_tls, int64_t queued_ns, unsigned extra)
 {
     answer_while_the_loop_stands(send_a_long_queue, IN_FLIGHT, PATIENCE_NS);
     client.config.tls = has_tls; /* the answers that wait stay plain */
@@ -153,31 +153,31 @@ static bool does_own_delay_widen(bool has_tls, int64_t queued_ns, unsigned extra
         call->started_ns = call->left_ns - queued_ns;
     for (unsigned i = 0; i < IN_FLIGHT; i++)
         client_finish(&client, &probes[i]);
-    return lane()->window.answer_ns >= OWN_DELAY_NS;
+    return lane()->window.answer_ns;
 }
 
 static void unread_answers_cost_no_handshake_while_there_is_time(void **state)
 {
     (void)state;
-    assert_false(does_own_delay_widen(true, WINDOW_URGENT_NS, 0));
+    assert_int_equal(answer_ns_after(true, WINDOW_URGENT_NS, 0), 0);
 }
 
 static void unread_answers_open_the_window_if_the_queue_is_old(void **state)
 {
     (void)state;
-    assert_true(does_own_delay_widen(true, WINDOW_URGENT_NS + 1, 0));
+    assert_true(answer_ns_after(true, WINDOW_URGENT_NS + 1, 0) >= OWN_DELAY_NS);
 }
 
 static void unread_answers_always_widen_the_window_without_tls(void **state)
 {
     (void)state;
-    assert_true(does_own_delay_widen(false, 0, WINDOW_URGENT_MAX));
+    assert_true(answer_ns_after(false, 0, WINDOW_URGENT_MAX) >= OWN_DELAY_NS);
 }
 
 static void unread_answers_do_not_widen_a_larger_window(void **state)
 {
     (void)state;
-    assert_false(does_own_delay_widen(true, WINDOW_URGENT_NS + 1, WINDOW_URGENT_MAX));
+    assert_int_equal(answer_ns_after(true, WINDOW_URGENT_NS + 1, WINDOW_URGENT_MAX), 0);
 }
 
 static void send_one_that_gets_late(void)
