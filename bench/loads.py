@@ -37,7 +37,7 @@ class Load:
     leases: int
     write_ms: int
     millicores: int = 0  # the CPU limit; 0: none
-    period_ms: int = 100  # of that limit. A longer one, with fewer Leases, stands for a faster processor
+    period_ms: int = 100  # of that limit. A longer period with fewer Leases imitates a faster processor
     busy_threads: int = 0  # of the application, within that limit
     freezes: bool = False  # all open connections hang for good
     scheme: str = "https"

@@ -582,7 +582,7 @@ static void deleted_on_a_watch_is_answered_by_a_read(void **state)
     struct record held = stage_marked("a", 15, 0);
     AT (0) { begins(); watch_stands(); reads(held, 10); }
     AT (1) { watch_tells_gone(); asks_read(); assert_int_equal(S->u.write.kind, ELECTION_WRITE_NONE); }
-    AT (1.002) { reads(held, 11); asks_nothing(); wakes_at(15); }  /* the event was old: the server says who wrote the record */
+    AT (1.002) { reads(held, 11); asks_nothing(); wakes_at(15); }  /* an old event: the record and its author are unchanged */
 }
 
 static void read_that_left_before_newer_news_is_made_again(void **state)
