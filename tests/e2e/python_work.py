@@ -205,6 +205,7 @@ class Handover(Rival):
         self.assertFalse(group.is_leading(), "the rival leads while the process works")
         (self.folder / "end").touch()
         wait_for(group.is_leading, "the rival to lead")
+        self.assertEqual(process.wait(PATIENCE_S), 0)  # a kill would leave the child of the pool behind
 
     def test_queued_calls(self) -> None:
         """Calls that wait for a thread when the term ends never begin."""
