@@ -47,7 +47,8 @@ impl Group {
     /// `tokio::task::spawn_blocking()`, with [`Term::hold()`].
     ///
     /// A child process of `tokio::process` and a write of `tokio::fs` continue after the lock is released. Set `kill_on_drop(true)` on the
-    /// command, and write with `std::fs` in [`Term::hold()`].
+    /// command, and write with `std::fs` in [`Term::hold()`]. `kill_on_drop` kills only the child itself, and not its children, so a
+    /// shell script must `exec` its program.
     ///
     /// ```no_run
     /// # async fn report(token: u64) {}
