@@ -122,13 +122,16 @@ def test_the_keeper_stops_the_work_after_the_death_of_the_elector():
         run.await_death()
 
 
-def test_reaper_and_keeper_have_a_higher_priority_than_the_work():
+def test_the_whole_supervisor_has_a_higher_priority_than_the_work():
     if subprocess.run(["nice", "-n", "-40", "nice"], capture_output=True, text=True, check=True).stdout != "-20\n":
         pytest.skip("this user may not raise a priority")
     with Puppet() as run:
         run.lead()
         nices = [os.getpriority(os.PRIO_PROCESS, pid) for pid in (run.family["reaper"], run.family["keeper"], run.workers[0], 0)]
         assert nices[:3] == [-20, -20, nices[3]], f"nice values of reaper, keeper, worker and test: {nices}"
+
+        threads = [int(name) for name in os.listdir(f"/proc/{run.family['elector']}/task")]
+        run.wait("the priority of elector and watchdog", lambda: [os.getpriority(os.PRIO_PROCESS, thread) for thread in threads] == [-20, -20])
 
 
 # ---- the watchdog and the reaper, when the keeper is dead ----

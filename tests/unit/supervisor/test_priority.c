@@ -8,10 +8,14 @@
 
 #include <sched.h>
 #include <sys/resource.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "../../skip.h"
 #include "supervisor/priority.h"
+
+enum { NOBODY = 65534 };
 
 static int exit_code(pid_t child)
 {
@@ -39,10 +43,35 @@ static void programs_of_a_raised_process_keep_a_low_priority(void **state)
     }
 }
 
+/* Returns 0 before Linux 6.12. */
+static uint64_t time_slice_ns(void)
+{
+    struct priority priority = { 0 };
+    syscall(SYS_sched_getattr, 0, &priority, sizeof priority, 0);
+    return priority.runtime_ns;
+}
+
+static void a_user_without_privileges_gets_a_shorter_time_slice(void **state)
+{
+    uint64_t usual_ns = time_slice_ns();
+    (void)state;
+    if (usual_ns == 0 || sched_getscheduler(0) == SCHED_IDLE)
+        skip_forced("the kernel does not let this process choose its time slice");
+
+    pid_t elector = fork();
+    if (elector == 0) {
+        bool has_no_privileges = setrlimit(RLIMIT_NICE, &(struct rlimit){ 0 }) == 0 && (getuid() != 0 || setuid(NOBODY) == 0);
+        priority_raise(true);
+        _exit(has_no_privileges && time_slice_ns() < usual_ns ? EXIT_SUCCESS : EXIT_FAILURE);
+    }
+    assert_int_equal(exit_code(elector), EXIT_SUCCESS);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(programs_of_a_raised_process_keep_a_low_priority),
+        cmocka_unit_test(a_user_without_privileges_gets_a_shorter_time_slice),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
