@@ -1,5 +1,6 @@
 /* Replaces files.c, kubeconfig.c and yaml_json.c in a build without kubeconfig (LEASEHOLD_KUBECONFIG=OFF). Here it is an error, with a
  * message, to name a kubeconfig, or a context, cluster or user in one. */
+#include "base/bug.h"
 #include "kube/internal.h"
 #include "kube/kubeconfig.h"
 #include "kube/yaml_json.h"
