@@ -50,6 +50,9 @@ scripts/configure.sh clang build/clang -DLEASEHOLD_ALL_TESTS=ON -DLEASEHOLD_MUTA
 cmake --build build/clang -j "$(nproc)" >build/clang.log 2>&1 || { grep -E 'error|warning' build/clang.log | head -40; failed=1; }
 python3 tests/layering.py . build/clang || failed=1
 
+# Only the build without kubeconfig and the static one compile these files.
+clang -fsyntax-only -Wall -Werror -D_GNU_SOURCE -Iinclude -Isrc src/kube/no_kubeconfig.c src/inject/no_yaml.c src/cli/static_names.c || failed=1
+
 # A seed of the simulator gives the same history with both compilers. The Makefile has built the one of gcc.
 for depth in store values service; do
     for compiler in release clang; do
