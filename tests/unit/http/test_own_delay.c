@@ -53,8 +53,8 @@ static void open_world(int64_t patience_ns)
 static int close_world(void **state)
 {
     (void)state;
+    server_stop(&server); /* first: if it reuses the number of a socket that libcurl has just closed, ThreadSanitizer reports a race */
     client_close(&client);
-    server_stop(&server);
     for (unsigned i = 0; i < REQUESTS; i++)
         probe_clear(&probes[i]);
     return 0;
