@@ -124,8 +124,8 @@ static struct known *find_known(struct heirs *h, uint64_t nonce)
         struct known *k = &h->known[i];
         if (k->nonce == nonce)
             return k;
-        /* If there are many standbys, the heirs are not forgotten. */
-        if (!outlive_names(election_wanted_heirs(&h->group->election), k->nonce) && (!oldest || k->heard_ns < oldest->heard_ns))
+        /* If there are many standbys, we forget the one with the oldest promise, but no heir. */
+        if (!outlive_names(election_wanted_heirs(&h->group->election), k->nonce) && (!oldest || k->promised_ns < oldest->promised_ns))
             oldest = k;
     }
     *oldest = (struct known){ .nonce = nonce };
@@ -200,8 +200,9 @@ static void on_message(struct heirs *h, const char *from, const struct heir_mess
 {
     struct known *k = find_known(h, m->from);
     int64_t now_ns = service_now(h->group->service).boot_ns;
-    /* A standby that gets no answers repeats its last promise. If we know no earlier one, only its age shows that. */
-    bool is_recent = m->echo.boot_ns && now_ns - m->echo.boot_ns <= silence_ns(h);
+    /* A standby that gets no answers repeats its last promise. If we know no earlier one, only its age shows that. We take the age at our
+     * last renewal, since we may have been throttled after it. */
+    bool is_recent = m->echo.boot_ns && election_known_at(&h->group->election).boot_ns - m->echo.boot_ns <= silence_ns(h);
     bool has_new_promise = k->promised_ns ? m->echo.boot_ns > k->promised_ns : is_recent;
     k->promised_ns = time_max(k->promised_ns, m->echo.boot_ns);
     k->awaits_answer = k->awaits_answer || has_new_promise;

@@ -144,13 +144,19 @@ static bool disturb(struct world *w, struct transport_call *call)
     return true;
 }
 
-void network_step(struct stage *s)
+static void deliver_datagrams(struct stage *s)
 {
     for (int i = 0; i < s->datagram_count; i++)
         for (struct copy *c = s->copies; c < s->copies + STAGE_COPIES_MAX; c++)
             if (reaches_peers(c) && !c->is_deaf_to_peers)
                 heirs_receive(c->elector.service, ADDRESS, s->datagrams[i].text, s->datagrams[i].size);
     s->datagram_count = 0;
+}
+
+void network_step(struct stage *s)
+{
+    if (!s->holds_datagrams)
+        deliver_datagrams(s);
 
     struct world *w = host_enter(s->server);
     for (struct transport_call *call = w->calls; call;)

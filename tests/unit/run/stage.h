@@ -16,7 +16,7 @@
 #include "fake_keeper.h"
 #include "wire/heir.h"
 
-enum { STAGE_STEP_MS = 50, STAGE_COPIES_MAX = 12, STAGE_GROUPS_MAX = 3, STAGE_DATAGRAMS_MAX = 128 };
+enum { STAGE_STEP_MS = 50, STAGE_COPIES_MAX = 12, STAGE_GROUPS_MAX = 3, STAGE_DATAGRAMS_MAX = 256 };
 enum { COMMAND_LINE_MAX = 1024, COMMAND_WORDS_MAX = 64, COPY_TRACE_MAX = 512, COPY_KILLED = -1 };
 
 /* The words after "run", and what they mean. */
@@ -82,6 +82,7 @@ struct stage {
     int failing_status;               /* the answer to them */
     int write_ms;                     /* the server applies an update after this time, unless the client has given it up */
     bool refuses_watches;             /* also ends the open ones */
+    bool holds_datagrams;             /* they wait, as in the socket of a throttled process */
 
     leasehold_service *server; /* for the functions of leasehold/testing.h */
     struct copy copies[STAGE_COPIES_MAX];

@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "../run/stage.h"
+#include "service/features/heirs_report.h"
 #include "service/group.h"
 
 #define OUTLIVE " --outlive 12h --outlive-key-file /unused/here"
@@ -160,6 +161,97 @@ static void an_heir_that_gets_no_answers_stays_away_while_writes_are_slow(void *
     stage_close(&stage);
 }
 
+/* The standbys start one after the other, so that they send at different times. */
+static void start_standbys(int count, const char *options)
+{
+    for (struct copy *copy = b; copy < b + count; copy++) {
+        start(copy, options);
+        stage_run(&stage, STAGE_STEP_MS);
+    }
+}
+
+/* The leader reads each promise more than three renewals after it has asked for it. */
+static void expect_heirs_from_late_promises(int standbys)
+{
+    stage.holds_datagrams = true;
+    start_standbys(standbys, "--lease-duration 5s" OUTLIVE);
+    stage_run(&stage, S);
+    for (int reads = 0; !election_record(election_of(a))->mark.heir[1]; reads++) {
+        EXPECT(reads < 5);
+        stage.holds_datagrams = false;
+        stage_run(&stage, STAGE_STEP_MS);
+        stage.holds_datagrams = true;
+        stage_run(&stage, 3 * S);
+    }
+}
+
+static void a_leader_that_reads_promises_late_gets_heirs(void **state)
+{
+    (void)state;
+    for (int standbys = 2; standbys < STAGE_COPIES_MAX; standbys++) {
+        begin_alone("--lease-duration 5s" OUTLIVE, STAGE_STEP_MS, 20 * S, 0);
+        expect_heirs_from_late_promises(standbys);
+        stage_close(&stage);
+    }
+}
+
+static void a_leader_that_reads_promises_late_forgets_dead_standbys(void **state)
+{
+    (void)state;
+    begin_alone("--lease-duration 5s" OUTLIVE, STAGE_STEP_MS, 20 * S, 0);
+    start_standbys(HEIRS_KNOWN_MAX, "--lease-duration 5s" OUTLIVE);
+    stage_run(&stage, 5 * S);
+    for (struct copy *copy = b; copy < b + HEIRS_KNOWN_MAX; copy++)
+        copy_kill(copy);
+    stage_run(&stage, 5 * S);
+
+    expect_heirs_from_late_promises(2);
+    EXPECT(is_heir(b) && is_heir(c));
+    stage_close(&stage);
+}
+
+/* A throttled leader neither renews nor reads, and has few chances to ask for a second promise. */
+static void a_leader_that_reads_promises_late_needs_only_one(void **state)
+{
+    (void)state;
+    begin_alone("--lease-duration 5s" OUTLIVE, STAGE_STEP_MS, 20 * S, 0);
+    start_standbys(2, "--lease-duration 5s" OUTLIVE);
+    stage_run(&stage, 2 * STAGE_STEP_MS);
+
+    stage.holds_datagrams = true;
+    stage_hang(&stage, true);
+    stage_run(&stage, 2 * S);
+    stage.holds_datagrams = false;
+    stage_run(&stage, STAGE_STEP_MS);
+
+    const uint64_t *wanted = election_wanted_heirs(election_of(a));
+    EXPECT(wanted[0] && wanted[1]);
+    stage_close(&stage);
+}
+
+/* The leader cannot remember all of them, and only d can replace b. */
+static void a_dead_heir_is_replaced_among_many_useless_standbys(void **state)
+{
+    (void)state;
+    for (int are_deaf = 0; are_deaf < 2; are_deaf++) {
+        begin("--lease-duration 15s" OUTLIVE, STAGE_STEP_MS, 10 * S);
+        for (struct copy *copy = d; copy < a + STAGE_COPIES_MAX; copy++) {
+            start(copy, "--lease-duration 15s" OUTLIVE);
+            stage_run(&stage, 3 * S);
+            copy->is_deaf_to_peers = copy != d && are_deaf;
+            copy->is_cut_from_server = copy != d && !are_deaf;
+        }
+        stage_run(&stage, 30 * S);
+        EXPECT(is_heir(b) && is_heir(c));
+
+        copy_kill(b);
+        stage_run(&stage, 10 * S);
+        EXPECT(is_heir(c) && is_heir(d));
+        EXPECT(works_through_outage(60 * S));
+        stage_close(&stage);
+    }
+}
+
 static void a_dead_heir_is_replaced_as_soon_with_a_long_lease(void **state)
 {
     (void)state;
@@ -261,6 +353,10 @@ int main(void)
         cmocka_unit_test(fast_failover_has_heirs_while_writes_are_slow),
         cmocka_unit_test(slow_writes_leave_heirs_with_each_deadline_and_interval),
         cmocka_unit_test(an_heir_that_gets_no_answers_stays_away_while_writes_are_slow),
+        cmocka_unit_test(a_leader_that_reads_promises_late_gets_heirs),
+        cmocka_unit_test(a_leader_that_reads_promises_late_forgets_dead_standbys),
+        cmocka_unit_test(a_leader_that_reads_promises_late_needs_only_one),
+        cmocka_unit_test(a_dead_heir_is_replaced_among_many_useless_standbys),
         cmocka_unit_test(a_dead_heir_is_replaced_as_soon_with_a_long_lease),
         cmocka_unit_test(an_heir_that_gets_no_answers_is_replaced),
         cmocka_unit_test(an_heir_that_misses_two_answers_stays),
