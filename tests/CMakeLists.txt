@@ -24,8 +24,8 @@ function(label_tests label)
   set_property(TEST ${ARGN} APPEND PROPERTY LABELS ${label})
 endfunction()
 
-# background_tests(LABEL TEST...): `.ci/run full` gives these tests the lowest priority, so they may get no processor for minutes.
-#   computes  the test never depends on real time; it belongs to the suite `search`
+# background_tests(LABEL TEST...): `.ci/run full` runs these tests beside others, so they may take long.
+#   computes  the test never depends on real time, and gets the lowest priority; it belongs to the suite `search`
 #   compiles  the test mostly compiles; it belongs to the suite `packages`
 function(background_tests label)
   label_tests(${label} ${ARGN})

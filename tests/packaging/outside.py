@@ -13,7 +13,7 @@ from typing import Any, Mapping
 from support.skips import skip
 
 PATIENCE_S = 1000  # the library may be compiled
-LIMIT_S = 300  # of a program that leads: CI runs it at the lowest priority. Its lease is twice as long
+LIMIT_S = 300  # of a program that leads, beside compilers. Its lease is twice as long
 
 
 def needs_pip(package: str) -> None:
