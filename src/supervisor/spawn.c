@@ -191,8 +191,8 @@ static void __attribute__((noreturn)) run_child(const struct spawn *spawn, pid_t
     if (turn_fd >= 0) {
         fcntl(spawn->environment->turn_fd, F_SETFD, 0);
         fcntl(spawn->environment->prepared_fds[1], F_SETFD, 0);
-        fchmod(turn_fd, DEFFILEMODE); /* Java must open the pipes as /proc/self/fd/N, also as another user */
-        fchmod(spawn->environment->prepared_fds[1], DEFFILEMODE);
+        fchmod(turn_fd, 0666); /* Java must open the pipes as /proc/self/fd/N, also as another user */
+        fchmod(spawn->environment->prepared_fds[1], 0666);
     }
     fill(spawn->environment, spawn->start, turn_fd < 0 ? -1 : lower(turn_fd, exec_fd));
     terminal_lend(spawn->terminal, getpid()); /* SIGTTOU is still blocked here */

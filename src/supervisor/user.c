@@ -168,7 +168,7 @@ struct user_output user_lend_output(const struct user *user)
             continue;
         output.owners[i] = file.st_uid;
         if (is_anonymous_pipe(fd, &file))
-            (void)fchmod(fd, (file.st_mode & ALLPERMS) | S_IWGRP | S_IWOTH);
+            (void)fchmod(fd, (file.st_mode & 07777) | S_IWGRP | S_IWOTH);
         else if (isatty(fd) && filter_allows(FILTER_FCHOWN))
             output.lent[i] = fchown(fd, user->uid, (gid_t)-1) == 0;
     }
