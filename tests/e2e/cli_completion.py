@@ -7,11 +7,13 @@ import pty
 import re
 import select
 import shutil
+import signal
 import subprocess
 import time
 
 import pytest
-from e2e.cli_world import LEASEHOLD, World
+from e2e.cli_world import LEASEHOLD, PATIENCE, World
+from support.process import is_alive, wait_for, whole_lines
 
 ASK = r"""
 . "$1"; shift
@@ -127,13 +129,27 @@ class Completion(World):
         self.assertEqual(self.offered("status", "--lock", "configmap", ""), set())
 
     def test_a_credential_plugin_that_hangs(self):
-        config = self.folder / "exec"
+        config, pid_file = self.folder / "exec", self.folder / "plugin.pid"
         config.write_text("""clusters: [{name: c, cluster: {server: "https://127.0.0.1:1"}}]
 contexts: [{name: x, context: {cluster: c, user: u}}]
-users: [{name: u, user: {exec: {apiVersion: client.authentication.k8s.io/v1, command: sleep, args: ["600.25"], interactiveMode: Never}}}]
+users: [{name: u, user: {exec: {apiVersion: client.authentication.k8s.io/v1, command: sh, args: [-c, "echo $$ >~/plugin.pid; exec sleep 600.25"],
+                                interactiveMode: Never}}}]
 current-context: x
 """)
         self.assertEqual(self.offered("status", "--kubeconfig", str(config), ""), set())
+
+        # The script of the shell hides the status, so these cases call the program. Its time limit is a TERM.
+        for words, is_interrupted in (((), False), (("-n",), False), ((), True)):
+            pid_file.unlink(missing_ok=True)
+            process = self.spawn(LEASEHOLD, "__complete", "status", "--kubeconfig", config, *words, "",
+                                 preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL))  # our caller may ignore it
+            statuses = {-signal.SIGTERM}  # on a slow machine, the time limit can come before the plugin has begun, and before Ctrl-C
+            if is_interrupted:
+                wait_for(lambda: whole_lines(pid_file) or process.poll() is not None, "the plugin")
+                process.send_signal(signal.SIGINT)
+                statuses.add(-signal.SIGINT)
+            self.assertIn(process.wait(PATIENCE), statuses, words)
+            wait_for(lambda: not any(is_alive(int(pid)) for pid in whole_lines(pid_file)), "the end of the plugin")
 
     def test_the_description_of_output_names_its_formats(self):
         self.assertIn("yaml", self.leasehold("__complete", "status", "--outp").stdout)

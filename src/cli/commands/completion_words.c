@@ -165,7 +165,8 @@ static void offer_name(void *context, const char *name)
 /* Offers names that the server or the kubeconfig has: groups, or values of c->setting. `words` are those before the word. */
 static void offer_names(struct completed *c, char *const *words, int count)
 {
-    struct arguments a = { .options = leasehold_options_new() };
+    static const struct command completion = { .name = "completion" };
+    struct arguments a = { .command = &completion, .options = leasehold_options_new() };
     struct patience p = { .timeout_ns = NAMES_WAIT_S * INT64_C(1000000000), .until_ns = INT64_MAX }; /* see end_in_time() */
     const char *list = NULL;
     if (!a.options)
