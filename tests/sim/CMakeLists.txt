@@ -126,19 +126,21 @@ function(trace_mutation name module test)
   set_tests_properties(sim/mutation/${name} PROPERTIES TIMEOUT 180 LABELS sim)
 endfunction()
 
-# caught_by_run(NAME PROGRAM FILE TEST): with the mutant as that program of the build, this test of tests/e2e/FILE fails.
+# caught_by_run(NAME PROGRAM FILE TEST [SOUND_BUILD]): with the mutant as that program of the build, this test of tests/e2e/FILE fails.
+# With the program of SOUND_BUILD, it passes.
 function(caught_by_run name program file test)
   set(folder ${CMAKE_CURRENT_BINARY_DIR}/mutants/${name}/run)
   set_target_properties(mutant_${name} PROPERTIES OUTPUT_NAME ${program} RUNTIME_OUTPUT_DIRECTORY ${folder})
   add_custom_command(TARGET mutant_${name} POST_BUILD COMMAND ${CMAKE_COMMAND} -E create_symlink $<TARGET_FILE:stamper> ${folder}/stamper)
-  add_test(NAME sim/mutation/${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/caught_by_run.sh ${folder} ${PROJECT_SOURCE_DIR}/tests/e2e/${file} ${test})
+  add_test(NAME sim/mutation/${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/caught_by_run.sh ${folder} ${PROJECT_SOURCE_DIR}/tests/e2e/${file} ${test}
+    ${ARGN})
   set_tests_properties(sim/mutation/${name} PROPERTIES TIMEOUT 180 LABELS "sim;timed")
 endfunction()
 
 # puppet_mutation(NAME PART TEST): caught by the test of that name in tests/e2e/supervisor_PART.py, on real processes.
 function(puppet_mutation name part test)
   mutant(${name} tests/e2e/supervisor_puppet.c module_supervisor ${supervisor_puppet_wraps})
-  caught_by_run(${name} supervisor_puppet supervisor_${part}.py ${test})
+  caught_by_run(${name} supervisor_puppet supervisor_${part}.py ${test} ${PROJECT_BINARY_DIR})
   set_tests_properties(sim/mutation/${name} PROPERTIES ENVIRONMENT PUPPET_PATIENCE_S=3)
 endfunction()
 
