@@ -25,6 +25,15 @@ def by_second_term(run, kill_at, stop_at):
     run.lead(kill_at, stop_at)
 
 
+def by_next_keeper(run, kill_at, stop_at):
+    """The first keeper ends in order, after the death of its elector."""
+    run.hears("ready")
+    run.kill("elector")
+    run.hears("ready")
+    run.find_family()
+    run.lead(kill_at, stop_at)
+
+
 def by_turn(run, kill_at, stop_at):
     run.start(NO_DEADLINE)
     run.send("turn", kill_at, stop_at, run.now)
@@ -63,6 +72,7 @@ def by_late_renewal(run, kill_at, _):
 BEGINNINGS = {
     "start": (by_start, ()),
     "second_term": (by_second_term, ()),
+    "next_keeper": (by_next_keeper, ()),
     "start_outside": (by_start, ("dead-in-cgroup",)),
     "turn": (by_turn, ("warm",)),
     "renewal": (by_renewal, ()),
@@ -93,7 +103,7 @@ def assert_dies_without_keeper_at(run, at):
     run.await_death()
 
 
-@each("start", "second_term", "start_outside", "turn", "renewal")
+@each("start", "second_term", "next_keeper", "start_outside", "turn", "renewal")
 def test_the_keeper_sends_the_stop_signal(begin, words):
     with Puppet(*words, worker=OBEYS) as run:
         stop_at = run.now + 11 * S
@@ -306,3 +316,24 @@ def test_a_cleanup_follows_a_dead_keeper():
         run.lead()
         run.kill("keeper")
         run.wait("the cleanup", (run.folder / "cleaned").exists)
+
+
+# ---- when CMD has ended, and has left a process ----
+
+LEAVES_A_WORKER = ("sh", "-c", '"$@" & until [ -s stamps ]; do sleep 0.01; done', "sh", *STAMPER)
+
+
+@pytest.mark.parametrize("kind", [pytest.param((), id="service"), pytest.param(("once",), id="job")])
+@pytest.mark.parametrize(("words", "assert_dies", "lead"), [
+    pytest.param((), assert_dies_at, KEEPER_LEAD, id="keeper"),
+    pytest.param(ONLY_THE_TIMER, assert_dies_without_keeper_at, TIMER_LEAD, id="timer"),
+    pytest.param(ONLY_THE_WATCHDOG, assert_dies_without_keeper_at, TIMER_LEAD, id="watchdog"),
+])
+def test_what_cmd_has_left_is_killed_by(words, assert_dies, lead, kind):
+    with Puppet(*kind, *words, worker=LEAVES_A_WORKER) as run:
+        kill_at = run.now + 3 * S
+        run.start(kill_at)
+        run.hears("exited")
+        run.settle()
+        run.find_workers()
+        assert_dies(run, kill_at - lead)

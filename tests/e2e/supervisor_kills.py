@@ -1,4 +1,5 @@
 """Each means to kill or freeze the work, with all others taken away: docs/internals/supervisor.md."""
+import contextlib
 import errno
 import os
 import signal
@@ -130,8 +131,11 @@ def test_the_whole_supervisor_has_a_higher_priority_than_the_work():
         nices = [os.getpriority(os.PRIO_PROCESS, pid) for pid in (run.family["reaper"], run.family["keeper"], run.workers[0], 0)]
         assert nices[:3] == [-20, -20, nices[3]], f"nice values of reaper, keeper, worker and test: {nices}"
 
-        threads = [int(name) for name in os.listdir(f"/proc/{run.family['elector']}/task")]
-        run.wait("the priority of elector and watchdog", lambda: [os.getpriority(os.PRIO_PROCESS, thread) for thread in threads] == [-20, -20])
+        def nices_of_elector():
+            with contextlib.suppress(ProcessLookupError):  # a thread has just ended
+                return [os.getpriority(os.PRIO_PROCESS, int(thread)) for thread in os.listdir(f"/proc/{run.family['elector']}/task")]
+
+        run.wait("the priority of elector and watchdog", lambda: nices_of_elector() == [-20, -20])
 
 
 # ---- the watchdog and the reaper, when the keeper is dead ----
@@ -201,6 +205,17 @@ def test_no_work_is_left_when_the_next_keeper_starts():
         run.kill("keeper")
         run.hears("ready")
         assert not any(map(is_alive, run.workers)), "the work of the dead keeper lives"
+
+
+@pytest.mark.parametrize("name", ["keeper", "elector"])
+def test_a_job_does_not_begin_again_without(name):
+    with Puppet("once", worker=STAMPER[:-1]) as run:
+        run.hears("ready")
+        run.lead()
+        run.kill(name)
+        run.wait("the end of the run, or a new elector", lambda: run.process.poll() is not None or "ready" in run.heard())
+        assert "ready" not in run.heard(), "a new elector campaigns, and would start the job again"
+        assert run.process.returncode == 75, run.log()
 
 
 def test_the_reaper_replaces_a_keeper_that_hangs_on_standby():
@@ -339,6 +354,17 @@ def test_a_renewal_finds_work_that_is_out_of_reach():
         run.lead()
         run.send("deadline", run.now + 15 * S)
         run.hears("out-of-reach")
+
+
+@needs_root
+def test_work_is_out_of_reach_once_it_has_left_the_cgroup():
+    with out_of_reach("cgroup") as run:
+        run.lead()
+        for pid in run.workers:
+            (run.parent_cgroup / "cgroup.procs").write_text(str(pid))
+        run.send("kill")
+        run.settle()
+        assert "out-of-reach" in run.heard(), "the keeper relies on a cgroup that does not hold the work"
 
 
 @needs_root

@@ -73,6 +73,12 @@ if(CMAKE_HOST_SYSTEM_VERSION VERSION_GREATER_EQUAL 6.12) # older kernels ignore 
 endif()
 cli_mutation(keeper_can_be_swapped run keeper_is_locked)
 
+# Later phases of a run: after a restart of the keeper, and when CMD has ended.
+puppet_mutation(next_watchdog_trusts_old_board deadlines the_watchdog_kills[next_keeper])
+puppet_mutation(timer_ends_with_cmd deadlines has_left_is_killed_by[timer-job])
+puppet_mutation(job_repeats_after_keeper kills begin_again_without[keeper])
+puppet_mutation(job_repeats_after_elector kills begin_again_without[elector])
+
 # Proofs that the work has ended.
 puppet_mutation(keeper_sees_the_child_only kills only_after_the_last_daemon)
 puppet_mutation(keeper_adopts_no_orphans kills only_after_the_last_daemon)
@@ -92,7 +98,7 @@ cli_mutation(declared_awaits_no_promise release a_declaration_waits_for_the_prom
 # Freezing.
 puppet_mutation(pause_freezes_nothing kills a_pause_freezes_by[ptrace])
 puppet_mutation(cgroup_is_not_frozen kills a_pause_freezes_by[cgroup])
-puppet_mutation(freeze_trusts_the_cgroup kills has_left_the_cgroup)
+puppet_mutation(freeze_trusts_the_cgroup kills has_left_the_cgroup_is_frozen)
 puppet_mutation(freeze_interrupts_nothing kills a_pause_freezes_by[ptrace])
 trace_mutation(freeze_misses_threads supervisor freeze)
 puppet_mutation(freeze_trusts_hidden_proc kills work_that_proc_hides)
@@ -118,6 +124,7 @@ cli_mutation(missing_call_is_ignored seccomp run_names_a_missing_call)
 puppet_mutation(signal_keeps_own_user kills killed_as_that_user)
 cli_mutation(group_signal_skips_users reach each_process_of_the_group)
 puppet_mutation(reach_is_not_checked kills a_renewal_finds_work)
+puppet_mutation(cgroup_holds_any_process kills once_it_has_left_the_cgroup)
 puppet_mutation(survivor_loses_lease kills a_survivor_keeps_its_keeper)
 puppet_mutation(renewal_ends_keeper_of_survivor kills a_survivor_keeps_its_keeper)
 puppet_mutation(keeper_stays_in_container kills a_survivor_ends_the_container)

@@ -598,6 +598,21 @@ static void the_loss_of_either_lock_ends_the_work(void **state)
     }
 }
 
+/* The lease of slot 0 is renewed for longer than that of the base group. Then only the keeper can end the work. */
+static void the_keeper_has_the_deadline_of_the_base_group(void **state)
+{
+    (void)state;
+    lead(a, "g --slots 1");
+    start(b, "g");
+    a->forbidden_lock = "g";
+    pass(8 * S);
+    EXPECT(works(a));
+
+    a->is_elector_stalled = true;
+    pass(FAILOVER_MS);
+    EXPECT(works(b) && !works(a));
+}
+
 static void frozen_work_continues_when_both_locks_are_renewed(void **state)
 {
     static const char *const locks[] = { "g", "g-0", NULL };
@@ -825,6 +840,7 @@ int main(void)
         STORY(the_cleanup_comes_before_the_release),
         STORY(only_the_start_that_runs_the_job_cleans_up),
         STORY(the_loss_of_either_lock_ends_the_work),
+        STORY(the_keeper_has_the_deadline_of_the_base_group),
         STORY(frozen_work_continues_when_both_locks_are_renewed),
         STORY(a_plain_copy_takes_the_place_of_slot_0),
         STORY(slot_0_works_if_the_role_forbids_the_base_group),
