@@ -88,6 +88,7 @@ if(LEASEHOLD_TESTS)
   enable_language(CXX) # for the examples
   enable_testing()
   add_subdirectory(tests)
+  add_subdirectory(tests/sanitizers) # last, since it adds to all programs
 elseif(EXISTS ${PROJECT_BINARY_DIR}/CTestTestfile.cmake) # ctest would run the programs of an earlier build, which are not built again
   file(WRITE ${PROJECT_BINARY_DIR}/CTestTestfile.cmake "message(FATAL_ERROR \"this build has no tests; run `make test`\")\n")
 endif()

@@ -24,8 +24,9 @@ class Run(Workers):
 
     def test_a_crash_leaves_no_core_file(self):
         """It would contain the token. The worker keeps the limit with which `run` was started."""
+        crashes_on_purpose = "ASAN_OPTIONS=handle_segv=0:disable_coredump=0"
         for words in (("run", "g", "--", "sh", "-c", "ulimit -c; exec sleep 600"), ("candidate", "h")):
-            process = self.spawn("sh", "-c", 'ulimit -c unlimited; exec "$@"', "sh", "env", "ASAN_OPTIONS=disable_coredump=0", LEASEHOLD, *words,
+            process = self.spawn("sh", "-c", 'ulimit -c unlimited; exec "$@"', "sh", "env", crashes_on_purpose, LEASEHOLD, *words,
                                  stdout=subprocess.PIPE, text=True, cwd=self.folder)
             line = process.stdout.readline()
             self.assertEqual(line == "unlimited\n", words[0] == "run")

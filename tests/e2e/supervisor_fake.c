@@ -181,6 +181,7 @@ static int64_t act(struct elector *e)
         e->silent = true;
         return -1;
     } else if (strcmp(what, "crash") == 0) {
+        signal(SIGSEGV, SIG_DFL); /* this crash is on purpose, so no sanitizer may report it */
         raise(SIGSEGV);
     } else if (strcmp(what, "return") == 0) {
         return e->settings->return_code;
