@@ -42,6 +42,7 @@ static void remember_member(void *leftovers, const struct tree_process *p)
 void leftovers_note_group(struct leftovers *l)
 {
     l->count = 0;
+    l->group_has_signal = true;
     tree_visit(l->proc_fd, getpid(), remember_member, l);
 }
 
@@ -53,10 +54,21 @@ static void judge(void *leftovers, const struct tree_process *p)
         l->all_ignore = false;
 }
 
+/* A daemon outside of CMD's group has got the signal when CMD ended. A new member of the daemon's group may be its command that saves. */
+static bool belongs_to_stopping_daemon(const struct leftovers *l, const struct tree_process *p)
+{
+    if (p->group == l->group)
+        return false;
+    for (size_t i = 0; i < l->undisturbed; i++)
+        if (l->reached[i].group == p->group)
+            return true;
+    return false;
+}
+
 static void signal_if_due(void *leftovers, const struct tree_process *p)
 {
     struct leftovers *l = leftovers;
-    bool is_spared = l->spares_group && p->group == l->group;
+    bool is_spared = (l->spares_group && p->group == l->group) || belongs_to_stopping_daemon(l, p);
     if (!p->alive || is_spared || was_reached(l, p))
         return;
 
@@ -74,7 +86,9 @@ static bool signal_all_due(struct leftovers *l)
 
 bool leftovers_signal(struct leftovers *l, bool job_has_exited)
 {
-    l->spares_group = job_has_exited && (kill(-l->group, 0) == 0 || errno != ESRCH);
+    bool group_lives = kill(-l->group, 0) == 0 || errno != ESRCH;
+    l->job_finishes = job_has_exited && group_lives;
+    l->spares_group = l->job_finishes || (l->group_has_signal && group_lives);
     l->all_ignore = l->signal != SIGTERM;
     if (l->all_ignore && tree_visit(l->proc_fd, getpid(), judge, l) < 0)
         l->all_ignore = false;
@@ -85,6 +99,8 @@ bool leftovers_signal_late(struct leftovers *l)
 {
     if (l->all_ignore)
         l->signal = SIGTERM;
-    l->spares_group = l->all_ignore = false;
+    else if (!l->job_finishes)
+        l->undisturbed = l->count;
+    l->spares_group = l->job_finishes = l->all_ignore = false;
     return signal_all_due(l);
 }

@@ -1,5 +1,7 @@
-/* Asks the processes to stop that are left when CMD has ended. Each gets the stop signal once. In two cases a *late signal* follows:
+/* Asks the processes to stop that are left when CMD has ended. Each gets the stop signal once. In three cases a *late signal* follows:
  * - A job has exited. Its process group has the filters of its output, which must finish. So this group gets the stop signal late.
+ * - CMD's process group has got the signal by --signal-group. A new member may be the command by which a program saves. So the new
+ *   members get the stop signal late.
  * - All processes ignore the stop signal, as the commands that a shell starts with & ignore INT and QUIT. They get TERM.
  *
  * Not here: when the late signal is due (keeper.c), and the kill, which depends on none of this (sweep.h). */
@@ -14,9 +16,12 @@ enum { LEFTOVERS_REACHED_MAX = 1024 }; /* further processes are not remembered, 
 struct leftovers {
     int proc_fd;
     int signal;
-    pid_t group;       /* of CMD */
-    bool spares_group; /* until the late signal */
-    bool all_ignore;   /* the late signal is TERM */
+    pid_t group;           /* of CMD */
+    bool group_has_signal; /* by --signal-group */
+    bool spares_group;     /* until the late signal */
+    bool job_finishes;     /* the spared group is that of a job, whose time to stop begins with the late signal */
+    bool all_ignore;       /* the late signal is TERM */
+    size_t undisturbed;    /* the late signal leaves out the process groups of the daemons among the first so many of `reached` */
     size_t count;
     struct tree_process reached[LEFTOVERS_REACHED_MAX]; /* they have got the signal, and did not ignore it */
 };

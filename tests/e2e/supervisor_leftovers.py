@@ -115,13 +115,6 @@ def test_a_forwarded_stop_signal_counts():
         assert_saves(run, "QUIT", "ended")
 
 
-def test_a_process_that_began_after_the_signal_to_the_group_gets_its_own():
-    with script(f"trap 'rm ready; {RUN} & {AFTER_READY}; exit' TERM; : >ready; while :; do sleep 0.01; done", "signal-group") as run:
-        run.send("handover")
-        await_end_of_cmd(run)
-        assert_saves(run, "TERM", "stopped")
-
-
 @pytest.mark.parametrize("words", [(), ("signal-group",)], ids=["cmd", "signal_group"])
 def test_a_program_that_shields_its_save_gets_no_term(words):
     """It ignores the stop signal only because it has got it."""
@@ -132,6 +125,103 @@ def test_a_program_that_shields_its_save_gets_no_term(words):
         run.move_to(run.now + DRAIN_TIMEOUT - 1)
         run.settle()
         assert_saves(run, "QUIT", "stopped")
+
+
+# ---- new members of a group that has got the signal by --signal-group ----
+
+IDLE = ": >ready; while :; do sleep 0.01; done"
+AFTER_GO = "until [ -e go ]; do sleep 0.01; done"
+AFTER_NEXT = "until [ -e next ]; do sleep 0.01; done"
+
+
+def with_new_member(command=RUN, name="TERM"):
+    """After the signal, CMD starts the command, and exits when that is ready."""
+    return f"trap 'rm ready; {command} & {AFTER_READY}; exit' {name}; {IDLE}"
+
+
+def begin_next_step(run):
+    (run.folder / "ready").unlink()
+    (run.folder / "next").touch()
+    run.wait("the next step", (run.folder / "ready").exists)
+
+
+def test_the_command_that_saves_finishes():
+    with script(with_new_member(f"(: >ready; {AFTER_GO}; echo saved)"), "signal-group") as run:
+        run.send("handover")
+        await_end_of_cmd(run)
+        run.move_to(run.now + STOP_TIMEOUT - 1)
+        run.settle()
+        (run.folder / "go").touch()
+        run.hears("stopped")
+        assert "saved" in run.log(), "the command that saves was stopped"
+
+
+@pytest.mark.parametrize(("order", "lease", "delay"), [
+    pytest.param("handover", None, STOP_TIMEOUT, id="handover"),
+    pytest.param("loss", None, STOP_TIMEOUT // 2, id="loss"),
+    pytest.param("handover", 2 * S + 150 * MS, S, id="lease"),
+])
+def test_a_process_that_began_after_the_signal_to_the_group_gets_its_own(order, lease, delay):
+    with script(with_new_member(), "signal-group", lease=lease) as run:
+        run.send(order)
+        await_end_of_cmd(run)
+        assert_signal_comes_at(run, run.now + delay)
+        assert_saves(run, "TERM", "stopped")
+
+
+@pytest.mark.parametrize("kind", ["member", "daemon"])
+def test_the_next_step_of_a_new_member_gets_the_late_signal(kind):
+    with script(with_new_member(f"(: >ready; {AFTER_NEXT}; {RUN} {kind}; :)"), "signal-group") as run:
+        run.send("handover")
+        await_end_of_cmd(run)
+        begin_next_step(run)
+        assert_signal_comes_at(run, run.now + STOP_TIMEOUT)
+        assert_saves(run, "TERM", "stopped")
+
+
+def test_an_old_member_gets_no_late_signal():
+    with script(f"{RUN} & wait", "signal-group") as run:
+        run.send("handover")
+        await_end_of_cmd(run)
+        run.wait("the signal", lambda: signals(run))
+        run.move_to(run.now + DRAIN_TIMEOUT - 1)
+        run.settle()
+        assert_saves(run, "TERM", "stopped")
+
+
+def test_the_command_by_which_a_daemon_saves_gets_no_late_signal():
+    daemon = f"setsid sh -c \"trap '{AFTER_NEXT}; (: >ready; {AFTER_GO}; echo saved); exit' TERM; {IDLE}\""
+    with script(f"(trap : TERM; {daemon} & {AFTER_GO}) & wait", "signal-group") as run:
+        run.send("handover")
+        await_end_of_cmd(run)
+        begin_next_step(run)
+        run.move_to(run.now + DRAIN_TIMEOUT - 1)
+        run.settle()
+        (run.folder / "go").touch()
+        run.hears("stopped")
+        assert "saved" in run.log(), "the command that saves was stopped"
+
+
+def test_a_new_member_does_not_delay_the_kill_after_a_loss():
+    with script(with_new_member(), "signal-group") as run:
+        run.send("handover")
+        await_end_of_cmd(run)
+        run.send("loss")
+        run.settle()
+        run.move_to(run.now + STOP_TIMEOUT // 2)
+        run.wait("the signal", lambda: signals(run))
+        run.move_to(run.now + STOP_TIMEOUT // 2)
+        run.hears("killed")
+
+
+def test_a_new_member_does_not_delay_the_kill_after_a_forwarded_signal():
+    with script(with_new_member(name="QUIT"), "signal-group", QUIT) as run:
+        run.process.send_signal(signal.SIGQUIT)
+        run.hears("exited")
+        run.move_to(run.now + STOP_TIMEOUT // 2)
+        run.wait("the signal", lambda: signals(run))
+        run.move_to(run.now + STOP_TIMEOUT // 2)
+        run.hears("ended")
 
 
 # ---- helpers that ignore the stop signal ----
@@ -222,6 +312,7 @@ def test_the_daemon_of_a_job_gets_one_signal_while_the_group_finishes():
     pytest.param(f"{RUN} daemon & {AFTER_READY}", ("once",), id="the_daemon_of_a_job"),
     pytest.param(f"{RUN} & {AFTER_READY}; kill -9 $$", ("once",), id="the_child_of_a_killed_job"),
     pytest.param(f"{RUN} & {AFTER_READY}", (), id="the_child_of_a_service"),
+    pytest.param(f"{RUN} & {AFTER_READY}", ("signal-group",), id="a_group_that_has_got_no_signal"),
 ])
 def test_no_time_to_finish_for(text, words):
     with script(text, *words) as run:

@@ -1,6 +1,9 @@
 # The processes that are left when CMD has ended.
-puppet_mutation(leftover_gets_two_signals leftovers signal_group_and_a_program)
-puppet_mutation(leftover_of_group_gets_none leftovers began_after_the_signal)
+puppet_mutation(leftover_gets_two_signals leftovers an_old_member_gets_no_late_signal)
+puppet_mutation(leftover_of_group_gets_none leftovers group_gets_its_own[handover])
+puppet_mutation(save_of_group_is_cut leftovers the_command_that_saves_finishes)
+puppet_mutation(save_of_daemon_is_cut leftovers by_which_a_daemon_saves)
+puppet_mutation(new_member_delays_kill leftovers delay_the_kill_after_a_loss)
 puppet_mutation(helper_gets_no_term leftovers after_the_stop_timeout[quit])
 puppet_mutation(helper_gets_term_with_the_kill leftovers halfway_to_the_kill[stop_timeout])
 puppet_mutation(shielded_save_gets_term leftovers shields_its_save_gets_no_term[signal_group])
