@@ -261,6 +261,8 @@ NOT_PLAYED = {
         "docs/python.md": ["def lead(", "lead\n\nThread(", "worker_ready", "test_child", "get_jobs"],
     },
     "tests/docs/advice.py runs it in the first program of its page": {"docs/rust.md": ["if let Err"]},
+    "tests/e2e/python_ends.py runs it in a handover and an outage": {"docs/python.md": ["run_exporter"]},
+    "tests/packaging/go.py runs it with a handover during the transaction": {"docs/go.md": ["markSent"]},
     "tests/packaging/go.py runs it in a handover, an outage and a lost term": {"docs/go.md": ["saveLast"]},
     "tests/interop/controller_runtime.py plays it with a real manager": {"docs/go.md": ["NewManager"]},
     "tests/interop/hosts.py plays it in PostgreSQL": {"examples/fencing/postgresql_worker.c": [""]},

@@ -18,7 +18,8 @@ import pytest
 from e2e.python_package import PATIENCE_S
 from e2e.python_work import Rival
 from leasehold.testing import Cluster
-from support.process import wait_for
+from support.manual import ROOT, blocks_of
+from support.process import is_alive, tree_of, wait_for
 
 # The first argument names the work. main() returns on SIGTERM, while the election runs in a task beside it.
 ENDS = """
@@ -190,6 +191,33 @@ asyncio.run(slow_main())
         self.assertIn("writes", written)
         self.assertEqual(self.out.read_text(), written, "writes beside the next leader")
 
+    def start_exporter(self, script):
+        """The work of docs/python.md, with this script as its child."""
+        (work,) = (block.text for block in blocks_of("python.md", (ROOT / "docs/python.md").read_text()) if block.mark == "child-clean-up")
+        (self.folder / "exporter").write_text(f"#!/bin/sh\n{script}\n")
+        (self.folder / "exporter").chmod(0o755)
+        self.environment["PATH"] = f"{self.folder}:{self.environment['PATH']}"
+        return self.start(f"{ENDS}\n{work}\nasyncio.run(main())", "run_exporter")
+
+    @pytest.mark.timed
+    def test_the_clean_up_of_the_manual_kills_its_child_in_an_outage(self):
+        self.environment["LEASEHOLD_USER_AGENT"] = "cut-off"
+        process, rival = self.start_exporter("trap '' TERM; echo works; exec sleep 60")
+        _, child = tree_of(process.pid)
+        self.fault(action="hang", user_agent="cut-off")
+        wait_for(rival.is_leading, "the rival to lead")
+        self.assertFalse(is_alive(child), "the child works beside the next leader")
+        self.assertIn("interrupting the clean-up of the work of reports", self.errors())
+        self.assertIsNone(process.poll(), self.errors())
+
+    @pytest.mark.timed(long_lease=True)
+    def test_the_clean_up_of_the_manual_lets_its_child_save_in_a_handover(self):
+        process, rival = self.start_exporter("trap 'sleep 0.2; echo saved; exit' TERM; echo works; while :; do sleep 0.01; done")
+        process.terminate()
+        wait_for(rival.is_leading, "the rival to lead")
+        self.assertEqual(self.out.read_text(), "works\nsaved\n")
+        self.assertEqual(process.wait(PATIENCE_S), 0, self.errors())
+
     def test_a_second_interrupt(self):
         """docs/python.md warns of it."""
         process, rival = self.start(ENDS + "asyncio.run(election())", "saves")
@@ -320,6 +348,32 @@ class Simulated(unittest.TestCase):
         finished = []
         self.lead(work)
         self.assertEqual(finished, [2])
+
+    def interruptions_in_an_outage(self, clean_up_s):
+        """Returns the warnings about a clean-up of this length, and whether it has finished."""
+        async def work(term):
+            if term.number > 1:
+                await asyncio.sleep(30)
+                self.cluster.stop()
+                return
+            self.cluster.cut()
+            asyncio.get_running_loop().call_later(30, self.cluster.cut, False)
+            try:
+                await asyncio.sleep(1000)
+            finally:
+                await asyncio.sleep(clean_up_s)
+                finished.append(term)
+
+        finished = []
+        with self.assertLogs("leasehold") as logs:
+            self.lead(work)
+        return sum(line.startswith("WARNING:leasehold:interrupting the clean-up") for line in logs.output), bool(finished)
+
+    def test_a_warning_of_an_interrupted_clean_up(self):
+        self.assertEqual(self.interruptions_in_an_outage(5), (1, False))
+
+    def test_no_warning_of_a_clean_up_that_ends_in_time(self):
+        self.assertEqual(self.interruptions_in_an_outage(3), (0, True))
 
     def test_no_warning_of_tasks_that_have_ended(self):
         async def work(term):
