@@ -15,6 +15,12 @@
  * functions below. The settings kubeconfig and context are ignored. Where events have times of CLOCK_BOOTTIME, they are times of the
  * virtual clock, leasehold_testing_now_ns(). Each service has its own server and clocks, unless you call leasehold_testing_share().
  *
+ * The double also differs from the real library in these points:
+ *  - leasehold_service_fd() returns the same descriptor after leasehold_service_start_thread(). The real library returns another one, so
+ *    your program must get it again. A test with the double does not notice if it forgets that.
+ *  - leasehold_service_idle() never waits, and leasehold_fence_guard() kills nothing.
+ *  - The settings local-lock and outlive are ignored.
+ *
  * Functions that return int return 0 or a negative LEASEHOLD_ERR_*, and a NULL argument gives LEASEHOLD_ERR_ARGUMENT, unless a function
  * says otherwise. Any thread may call them. The log function must not. */
 #ifndef LEASEHOLD_TESTING_H
