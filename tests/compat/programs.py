@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Programs that were compiled and linked with the old version of the library run with today's: the old examples, the old tests of what
-the library promises a program, a worker that leads, and every setting.
+the library promises a program, the old table of the headers' contract, a worker that leads, and every setting.
 
 Usage: programs.py BUILD OLD
 """
@@ -34,6 +34,8 @@ DOUBLES = {"test_my_program": ("examples/test_my_program.c",), "test_testing": (
            "test_cluster_double": ("tests/unit/library/test_cluster_double.c", "tests/unit/library/told.c"),
            "test_cpp": ("tests/unit/library/test_cpp.cpp", "tests/unit/library/test_cpp_part.cpp"),
            "test_signals": ("tests/unit/library/test_signals.c", "tests/unit/library/stage_double.c")}
+CONTRACT = "tests/unit/library/contract"
+LAST_WITHOUT_CONTRACT = "e0d8a023"
 # Settings that no command offers.
 FOR_PROGRAMS = {"confirm-stop": "no", "extended-events": "yes", "leader-address": "yes", "statistics": "yes", "balance": "even", "exec-plugins": "yes"}
 
@@ -42,9 +44,17 @@ class Programs:
     def __init__(self, old: Version, new: Version, folder: pathlib.Path) -> None:
         self.old, self.new, self.folder = old, new, folder
 
+    def compile(self, folder: pathlib.Path) -> list[pathlib.Path]:
+        """Returns the object files of the C and C++ sources in a folder."""
+        sources = [*folder.glob("*.c"), *folder.glob("*.cpp")]
+        assert sources, f"{folder} has no sources"
+        objects = pathlib.Path(tempfile.mkdtemp(dir=self.folder))
+        subprocess.run(["cc", "-c", "-D_GNU_SOURCE", "-I", self.old.source / "include", *sources], cwd=objects, check=True)
+        return sorted(objects.iterdir())
+
     def make(self, name: str, library: str, *sources: pathlib.Path) -> pathlib.Path:
         program = self.folder / name
-        words = ["c++" if sources[0].suffix == ".cpp" else "cc", "-D_GNU_SOURCE", "-I", self.old.source / "include", "-o", program, *sources,
+        words = ["cc" if sources[0].suffix == ".c" else "c++", "-D_GNU_SOURCE", "-I", self.old.source / "include", "-o", program, *sources,
                  "-L", self.old.libraries, f"-l{library}", "-lcmocka", "-pthread"]
         subprocess.run([str(word) for word in words], check=True)
         return program
@@ -65,6 +75,16 @@ class Programs:
     def test_double(self, name: str) -> None:
         result = self.run(self.new, self.make(name, "leasehold-testing", *(self.old.source / source for source in DOUBLES[name])))
         assert result.returncode == 0, result.stdout[-1000:] + result.stderr[-3000:]
+
+    def contract(self) -> None:
+        """Each row of the old table holds with both of today's libraries. The old run.py prepares what its rows need."""
+        table = self.old.source / CONTRACT
+        shared = self.compile(table)
+        for kind, library, server in (("real", "leasehold", ("--server", str(self.new.leasehold))), ("double", "leasehold-testing", ())):
+            program = self.make(f"contract_{kind}", library, *shared, *self.compile(table / kind))
+            result = self.run(self.new, self.old.source / "tests/python", str(table / "run.py"), str(program), *server)
+            failures = "\n".join(line for line in result.stdout.splitlines() if not line.startswith("ok "))
+            assert result.returncode == 0, f"with lib{library}:\n{failures[-3000:]}\n{result.stderr[-1000:]}"
 
     def settings(self) -> None:
         """The old library says what the right answers are."""
@@ -115,6 +135,8 @@ def main() -> int:
         parts: dict[str, Callable[[], None]] = {"linking": p.is_linked_to_the_new_one, "settings": p.settings, "examples": p.examples,
                                                 "stampers": p.stampers}
         parts.update({double: functools.partial(p.test_double, double) for double, sources in DOUBLES.items() if (old.source / sources[0]).exists()})
+        if old.is_at_least(LAST_WITHOUT_CONTRACT) and old.name != LAST_WITHOUT_CONTRACT:
+            parts["contract"] = p.contract
         with concurrent.futures.ThreadPoolExecutor(4) as pool:
             for part, future in {part: pool.submit(check) for part, check in parts.items()}.items():
                 error = future.exception()
