@@ -9,8 +9,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 
+import org.apache.camel.CamelContext;
 import org.apache.camel.Exchange;
+import org.apache.camel.ExtendedStartupListener;
+import org.apache.camel.Ordered;
 import org.apache.camel.Route;
 import org.apache.camel.cluster.CamelClusterEventListener;
 import org.apache.camel.cluster.CamelClusterMember;
@@ -33,12 +38,14 @@ public final class LeaseholdClusterService extends AbstractCamelClusterService<C
     private static final String TURN_FD = System.getenv("LEASEHOLD_TURN_FD");
     private static final String PREPARED_FD = System.getenv("LEASEHOLD_PREPARED_FD");
     private static final long POLL_MS = 20;
+    private static final long POLICIES_LIMIT_S = 10;
 
     // Static, because the turn can be read only once, and a JVM can have several Camel contexts.
     private static volatile String token;
 
     private final List<View> views = new CopyOnWriteArrayList<>();
     private final CamelClusterMember self = new Self();
+    private final CountDownLatch policiesStarted = new CountDownLatch(1);
 
     public LeaseholdClusterService() {
         super("leasehold");
@@ -54,6 +61,17 @@ public final class LeaseholdClusterService extends AbstractCamelClusterService<C
         View view = new View(group);
         views.add(view);
         return view;
+    }
+
+    /** The listener cannot be added in doStart(), which Camel can call after the context has started. */
+    @Override
+    protected void doInit() throws Exception {
+        super.doInit();
+        if (getCamelContext().isStarted()) {
+            policiesStarted.countDown();
+        } else {
+            getCamelContext().addStartupListener(new LastListener());
+        }
     }
 
     @Override
@@ -108,12 +126,16 @@ public final class LeaseholdClusterService extends AbstractCamelClusterService<C
     }
 
     /**
-     * Returns false if the service was stopped first. A StartupListener would be too early: it runs while the context is still starting, and
-     * ClusteredRoutePolicy ignores a leadership that begins at that moment.
+     * Returns false if the service was stopped first. ClusteredRoutePolicy ignores a leadership that begins before Camel has started the
+     * policy, which can be after isStarted() is true. That wait has a limit, because one route that hangs must not hold back all others.
      */
     private boolean awaitCamel() throws InterruptedException {
         while (isRunAllowed() && !getCamelContext().isStarted()) {
             Thread.sleep(POLL_MS);
+        }
+        if (isRunAllowed() && !policiesStarted.await(POLICIES_LIMIT_S, TimeUnit.SECONDS)) {
+            LOG.warn("Camel has not started its routes within {} s. If this JVM leads now, a route with ClusteredRoutePolicy can stay off:"
+                + " use master: for such routes", POLICIES_LIMIT_S);
         }
         return isRunAllowed();
     }
@@ -139,6 +161,34 @@ public final class LeaseholdClusterService extends AbstractCamelClusterService<C
             token = line.substring(0, line.indexOf(' '));
         }
         LOG.info("Leading with fencing token {}", token);
+    }
+
+    /** Camel starts route policies, Quartz and supervised routes in startup listeners. It calls this one last, with both events in any order. */
+    private final class LastListener implements ExtendedStartupListener, Ordered {
+        private boolean hasRoutes;
+        private boolean hasContext;
+
+        /** Comes with the first route, which the supervising route controller starts only after its initial delay. */
+        @Override
+        public synchronized void onCamelContextStarted(CamelContext context, boolean alreadyStarted) {
+            hasRoutes = true;
+            if (hasContext) {
+                policiesStarted.countDown();
+            }
+        }
+
+        @Override
+        public synchronized void onCamelContextFullyStarted(CamelContext context, boolean alreadyStarted) {
+            hasContext = true;
+            if (hasRoutes) {
+                policiesStarted.countDown();
+            }
+        }
+
+        @Override
+        public int getOrder() {
+            return Ordered.LOWEST + 1; // Camel's listener that starts the policies has LOWEST
+        }
     }
 
     private static final class ExitOnFailure implements ExceptionHandler {
