@@ -1,16 +1,22 @@
 package example;
 
 import java.io.BufferedReader;
+import java.io.File;
+import java.io.FileInputStream;
 import java.io.FileOutputStream;
 import java.io.FileReader;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 import org.apache.camel.CamelContext;
 import org.apache.camel.Exchange;
@@ -79,33 +85,21 @@ public final class LeaseholdClusterService extends AbstractCamelClusterService<C
         if (TURN_FD == null) {
             throw new IllegalStateException("LEASEHOLD_TURN_FD is not set: start this program with `leasehold run GROUP --warm -- java ...`");
         }
-        requirePipe(TURN_FD);
-        if (PREPARED_FD != null) {
-            requirePipe(PREPARED_FD);
-        }
+        Turn turn = new Turn();
         super.doStart();
 
-        Thread thread = new Thread(this::lead, "leasehold-turn");
+        Thread thread = new Thread(() -> lead(turn), "leasehold-turn");
         thread.setDaemon(true);
         thread.start();
     }
 
-    /** If a launcher has closed the descriptor, its number may now belong to a file of this JVM, which a write would destroy. */
-    private static void requirePipe(String descriptor) throws IOException {
-        Path link = Path.of("/proc/self/fd", descriptor);
-        if (!Files.isSymbolicLink(link) || !Files.readSymbolicLink(link).toString().startsWith("pipe:")) {
-            throw new IOException("A launcher, such as Maven, Gradle or a start script, has closed Leasehold's descriptor " + descriptor
-                + ": let `leasehold run` start java directly");
-        }
-    }
-
-    private void lead() {
+    private void lead(Turn turn) {
         try {
             if (awaitCamel()) {
-                awaitTurn();
+                awaitTurn(turn);
                 views.forEach(View::notifyListeners);
             }
-        } catch (IOException | InterruptedException | RuntimeException | Error failure) {
+        } catch (IOException | InterruptedException | ExecutionException | RuntimeException | Error failure) {
             exit(failure);
         }
     }
@@ -141,25 +135,14 @@ public final class LeaseholdClusterService extends AbstractCamelClusterService<C
     }
 
     /** Announces that this JVM is prepared, and blocks until it leads. */
-    private static synchronized void awaitTurn() throws IOException {
+    private static synchronized void awaitTurn(Turn turn) throws IOException, InterruptedException, ExecutionException {
         if (token != null) {
             return;
         }
 
-        if (PREPARED_FD != null) {
-            try (var prepared = new FileOutputStream("/proc/self/fd/" + PREPARED_FD)) {
-                prepared.write('\n');
-            }
-        }
-
+        turn.announce();
         LOG.info("Prepared to lead");
-        try (var turn = new BufferedReader(new FileReader("/proc/self/fd/" + TURN_FD))) {
-            String line = turn.readLine();
-            if (line == null || !line.matches("[0-9]+ [0-9]+ .+")) {
-                throw new IOException("LEASEHOLD_TURN_FD gave no turn: Leasehold has ended, or a start script has replaced descriptor " + TURN_FD);
-            }
-            token = line.substring(0, line.indexOf(' '));
-        }
+        token = turn.waitTurn();
         LOG.info("Leading with fencing token {}", token);
     }
 
@@ -255,6 +238,107 @@ public final class LeaseholdClusterService extends AbstractCamelClusterService<C
         @Override
         public List<CamelClusterMember> getMembers() {
             return List.of(self);
+        }
+    }
+
+    /** Leasehold writes the turn into a pipe, so it can be read only once. This part is the same in Leasehold's classes for Camel and Spring. */
+    private static final class Turn {
+        // A system property, by which these classes share the turn. It is also their lock, since equal literals are one object in a JVM.
+        private static final String SHARED_TOKEN = "leasehold.shared-token";
+        private static final int TAKEN_AFTER_S = 5;
+        private static final String TAKEN = "Other code has taken Leasehold's turn: delete your own waitTurn(), and copy all of Leasehold's"
+            + " classes from the same release";
+
+        private final File pipe;
+        private final File prepared;
+        private final String earlierTerm;
+        private final boolean wasGiven;
+
+        Turn() throws IOException {
+            pipe = requirePipe(TURN_FD);
+            prepared = PREPARED_FD == null ? null : requirePipe(PREPARED_FD);
+            earlierTerm = latestTerm();
+            try (var unread = new FileInputStream(pipe)) {
+                wasGiven = unread.available() > 0;
+            }
+        }
+
+        /** Announces that this JVM is prepared to lead. */
+        void announce() throws IOException {
+            if (prepared != null) {
+                writeNewline(prepared);
+            }
+        }
+
+        /** Blocks until this JVM leads, and returns the fencing token. */
+        String waitTurn() throws IOException, InterruptedException, ExecutionException {
+            synchronized (SHARED_TOKEN) {
+                if (System.getProperty(SHARED_TOKEN) == null) {
+                    System.setProperty(SHARED_TOKEN, readUnlessTaken());
+                }
+                return System.getProperty(SHARED_TOKEN);
+            }
+        }
+
+        /** If other code has emptied the pipe, the read never returns. So it has a time limit once Leasehold has given the turn. */
+        private String readUnlessTaken() throws IOException, InterruptedException, ExecutionException {
+            var reading = new FutureTask<>(this::read);
+            Thread reader = new Thread(reading, "leasehold-pipe");
+            reader.setDaemon(true);
+            reader.start();
+
+            int overdueS = 0;
+            while (overdueS < TAKEN_AFTER_S) {
+                try {
+                    return reading.get(1, TimeUnit.SECONDS);
+                } catch (TimeoutException notYet) {
+                    if (wasGiven || !latestTerm().equals(earlierTerm)) {
+                        overdueS++;
+                    }
+                }
+            }
+            throw new IOException(TAKEN);
+        }
+
+        private String read() throws IOException {
+            try (var lines = new BufferedReader(new FileReader(pipe))) {
+                String line = lines.readLine();
+                if ("".equals(line)) {
+                    throw new IOException(TAKEN);
+                }
+                if (line == null || !line.matches("[0-9]+ [0-9]+ .+")) {
+                    throw new IOException("LEASEHOLD_TURN_FD gave no turn: Leasehold has ended, or a start script has replaced descriptor " + TURN_FD);
+                }
+
+                writeNewline(pipe); // another reader then fails, instead of waiting forever
+                return line.substring(0, line.indexOf(' '));
+            }
+        }
+
+        /** Returns a text that Leasehold changes with each turn. On a standby, it can be left from an earlier JVM. */
+        private static String latestTerm() throws IOException {
+            Path link = Path.of("/proc/self/fd/" + System.getenv("LEASEHOLD_TURN_VARIABLES_FD"));
+            return pointsTo(link, "/memfd:leasehold") && Files.isReadable(link) ? Files.readString(link, StandardCharsets.ISO_8859_1) : "";
+        }
+
+        /** If a launcher has closed the descriptor, its number may now belong to a file of this JVM, which a write would destroy. */
+        private static File requirePipe(String descriptor) throws IOException {
+            Path link = Path.of("/proc/self/fd", descriptor);
+            if (!pointsTo(link, "pipe:")) {
+                throw new IOException("A launcher, such as Maven, Gradle or a start script, has closed Leasehold's descriptor " + descriptor
+                    + ": let `leasehold run` start java directly");
+            }
+            return link.toFile();
+        }
+
+        private static boolean pointsTo(Path link, String prefix) throws IOException {
+            return Files.isSymbolicLink(link) && Files.readSymbolicLink(link).toString().startsWith(prefix);
+        }
+
+        private static void writeNewline(File file) throws IOException {
+            try (var out = new FileOutputStream(file)) {
+                out.write('\n');
+            }
         }
     }
 }
