@@ -24,6 +24,7 @@ from support.process import wait_for, whole_lines
 from support.server import free_port
 
 EXAMPLE, ADDITIONS, QUARKUS = REPOSITORY / "examples/camel", HERE / "camel-shop", HERE / "camel-quarkus"
+POLICIES = HERE / "camel-policies"
 SOURCES = EXAMPLE / "src/main/java/example"
 QUICK_START = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xshare:auto")
 # The warnings that are off concern the jars of others.
@@ -35,6 +36,23 @@ PATIENCE_S = 240  # on a busy machine, a JVM can load for a minute
 def maven(folder: pathlib.Path, *words: str) -> None:
     options = " ".join([*QUICK_START, os.environ.get("MAVEN_OPTS", "")])
     subprocess.run(["mvn", "-q", "-B", *words], cwd=folder, env={**os.environ, "MAVEN_OPTS": options}, check=True)
+
+
+def libraries(pom: pathlib.Path, *properties: str) -> str:
+    """The class path with the dependencies of this file."""
+    with made_of(pom, words=properties) as (place, missing):
+        if missing:
+            shutil.copy(pom, place)
+            maven(place, "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies", "-DoutputDirectory=lib", *properties)
+    return f"{place}/lib/*"
+
+
+def compiled(class_path: str, *sources: pathlib.Path) -> str:
+    """The class path, with the classes of these sources before it."""
+    with made_of(*sources, words=(class_path,)) as (place, missing):
+        if missing:
+            subprocess.run([*JAVAC, "-cp", class_path, "-d", place, *sources], check=True)
+    return f"{place}:{class_path}"
 
 
 @functools.cache
@@ -95,6 +113,11 @@ def quarkus() -> list[object]:
     return ["-jar", place / "target/quarkus-app/quarkus-run.jar"]
 
 
+def policies() -> list[object]:
+    sources = POLICIES / "Policies.java", SOURCES / "LeaseholdClusterService.java", ADDITIONS / "Stamping.java"
+    return ["-cp", compiled(libraries(POLICIES / "pom.xml"), *sources), "example.Policies"]
+
+
 def boot_offset_ns() -> int:
     """Of the pairs of readings, the best is the one without a pause in between."""
     return max(time.clock_gettime_ns(time.CLOCK_BOOTTIME) - time.monotonic_ns() for _ in range(5))
@@ -148,3 +171,4 @@ if __name__ == "__main__":
     built()
     older()
     quarkus()
+    policies()
