@@ -63,7 +63,7 @@ PLACES: dict[Callable[[str], list[str]], list[str]] = {
     in_rust: ["bindings/rust/*/src/**/*.rs"],
     in_python: ["bindings/python/src/**/*.py"],
     in_man_page: ["man/*"],
-    whole: ["examples/*", "examples/*/*", "examples/camel/src/**/*.java", "bindings/rust/*/examples/*", "bindings/go/**/example*.go"],
+    whole: ["examples/*", "examples/*/*", "examples/*/src/**/*.java", "bindings/rust/*/examples/*", "bindings/go/**/example*.go"],
 }
 
 

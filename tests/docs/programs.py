@@ -254,8 +254,12 @@ NOT_PLAYED = {
     },
     "tests/interop/camel_example.py plays it under `leasehold run --warm`": {
         "docs/camel.md": ["platform-http", "main.bind", "@Bean", "@Produces", "timer:alive"],
-        "docs/java-node.md": ["String waitTurn", "function waitTurn", "@Scheduled"],
+        "docs/java-node.md": ["String waitTurn", "function waitTurn"],
         **{f"examples/camel/src/main/java/example/{name}.java": [""] for name in ("LeaseholdClusterService", "Routes", "Shop")},
+    },
+    "tests/interop/spring_example.py runs it with Spring Boot": {
+        "docs/java-node.md": ["refreshInEachPod", "startOnTheLeader"], "examples/spring/src/test/java/example/ShopTest.java": [""],
+        **{f"examples/spring/src/main/java/example/{name}.java": [""] for name in ("LeaderJobs", "Reports", "Shop")},
     },
     "tests/docs/frameworks.py runs it with its framework": {
         "docs/python.md": ["def lead(", "lead\n\nThread(", "worker_ready", "test_child", "get_jobs"],

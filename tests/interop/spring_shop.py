@@ -1,0 +1,68 @@
+#!/usr/bin/env python3
+"""Builds examples/spring for both major versions of Spring Boot: as it is, with the jobs of spring-jobs/, and beside Camel.
+
+As a program, it only builds. That needs a JDK and Maven, and the network for the first time. Without a Java 21 or newer, it needs micromamba.
+"""
+from __future__ import annotations
+
+import pathlib
+import re
+import shutil
+import subprocess
+
+from interop import camel_shop
+from interop.camel_shop import QUICK_START, compiled, libraries, maven
+from interop.packages import made_of
+from interop.realserver import HERE, REPOSITORY
+
+EXAMPLE, ADDITIONS = REPOSITORY / "examples/spring", HERE / "spring-jobs"
+SOURCES = EXAMPLE / "src/main/java/example"
+CLASS = SOURCES / "LeaderJobs.java"
+NEWEST = "4.2.0"
+VERSIONS = {NEWEST: "5.1.0", "3.5.16": "4.3.0"}  # of Spring Boot, and of its spring-cloud-context
+VIRTUAL_THREADS_SINCE = 21
+
+
+def packaged(version: str) -> pathlib.Path:
+    """The folder target/ after `mvn package`, which also runs the example's test."""
+    pom = (EXAMPLE / "pom.xml").read_text()
+    assert NEWEST in pom
+    with made_of(EXAMPLE / "pom.xml", *sorted((EXAMPLE / "src").rglob("*.java")), words=(version,)) as (place, missing):
+        if missing:
+            shutil.copytree(EXAMPLE / "src", place / "src")
+            (place / "pom.xml").write_text(pom.replace(NEWEST, version))
+            maven(place, "package", f"-DargLine={' '.join(QUICK_START)}", "-Dmaven.test.redirectTestOutputToFile")
+    return place / "target"
+
+
+def jobs(version: str, *beans: str) -> list[object]:
+    jars = libraries(ADDITIONS / "pom.xml", f"-Dboot.version={version}", f"-Dcloud.version={VERSIONS[version]}")
+    return ["-cp", compiled(jars, ADDITIONS / "Jobs.java", ADDITIONS / "Remedies.java", CLASS), "example.Jobs", *beans]
+
+
+def beside_camel() -> list[object]:
+    option, class_path, *words = camel_shop.spring_boot()
+    classes = compiled(str(class_path), ADDITIONS / "Scheduling.java", SOURCES / "Reports.java", CLASS)
+    return [option, classes, *words, "Scheduling", "Reports", "LeaderJobs"]
+
+
+def java_with_virtual_threads() -> pathlib.Path:
+    """The folder of its programs. Debian 12 has only Java 17."""
+    for release in sorted(pathlib.Path("/usr/lib/jvm").glob("*/release")):
+        version = re.search(r'JAVA_VERSION="(\d+)', release.read_text())
+        if version and int(version[1]) >= VIRTUAL_THREADS_SINCE:
+            return release.parent / "bin"
+
+    package = f"openjdk={VIRTUAL_THREADS_SINCE}"
+    with made_of(ADDITIONS / "pom.xml", words=(package,)) as (place, missing):
+        if missing:
+            subprocess.run(["micromamba", "create", "-y", "-q", "-p", place / "java", "-c", "conda-forge", package], check=True)
+    return place / "java/bin"
+
+
+if __name__ == "__main__":
+    for each in VERSIONS:
+        jobs(each)
+        packaged(each)
+    beside_camel()
+    java_with_virtual_threads()
