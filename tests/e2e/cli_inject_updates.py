@@ -20,7 +20,7 @@ from e2e.live_world import (
     without_uids,
     workload,
 )
-from support.namespace_server import kubeconfig_of
+from support.namespace_server import failure, kubeconfig_of
 
 GOAL = "--replicas=3"
 LEADER = "leasehold.dev/leader=true"
@@ -316,6 +316,78 @@ def test_a_new_or_converted_workload_needs_no_permission_for_the_role(here):
     assert warnings(step(here, [WEB], GOAL, "-n", "shop")[1]) == []
     here.run_converted(WEB)
     assert warnings(step(here, [WEB], GOAL)[1]) == []
+
+
+# ---- an account that may read the Role, but not create it ----
+
+DENIED = 201, {"status": {"allowed": False}}
+NO_RBAC = {"roles": DENIED, "rolebindings": DENIED}
+
+
+def questions(here):
+    return [one.body["spec"]["resourceAttributes"] for one in here.server.requests if one.is_review()]
+
+
+def assert_quiet_first_step(here):
+    output, said = step(here, [WEB], GOAL)
+    assert (without_uids(output), warnings(said)) == (here.offline([WEB]), [])
+
+
+@pytest.mark.parametrize("kind", ["Deployment", "StatefulSet"])
+@pytest.mark.parametrize("denied", ["Role", "RoleBinding"])
+def test_the_first_step_is_refused_if_the_user_may_not_create(here, kind, denied):
+    here.run(workload(kind))
+    here.server.reviews = {f"{denied.lower()}s": DENIED}
+    assert refusal(here, [workload(kind)], GOAL) == (
+        f"leasehold inject: you may not create the {denied} web-leasehold, and without it no new Pod can lead: "
+        "take this step with an account that may write Roles and RoleBindings (docs/inject.md#in-a-pipeline)\n")
+
+
+def test_the_reviews_name_the_role_and_its_binding(here):
+    here.run(WEB)
+    assert_quiet_first_step(here)
+    assert questions(here) == [{"verb": "create", "group": "rbac.authorization.k8s.io", "resource": resource, "namespace": "shop", "name": "web-leasehold"}
+                               for resource in ("roles", "rolebindings")]
+
+
+def test_an_account_that_reads_everything_gets_its_step_with_a_warning(here):
+    here.run(WEB)
+    here.server.review_allows = False
+    output, said = step(here, [WEB], GOAL)
+    assert without_uids(output) == here.offline([WEB])
+    assert [warning.startswith("you may not create the Role web-leasehold") for warning in warnings(said)] == [True]
+
+
+@pytest.mark.parametrize("answer", [*(failure(status, "no reviews here") for status in (401, 403, 404, 405, 500, 503)),
+                                    (201, {}), (201, {"status": {}}), (201, {"status": {"allowed": None}}), (201, []), (200, "<html>")])
+def test_a_review_without_a_verdict_is_no_obstacle(here, answer):
+    here.run(WEB)
+    here.server.reviews = {"roles": answer, "rolebindings": answer}
+    assert_quiet_first_step(here)
+
+
+def test_a_policy_that_denies_dry_runs_is_no_obstacle(here):
+    here.run(WEB)
+    for resource in NO_RBAC:
+        here.server.reject(403, "POST", resource)
+    assert_quiet_first_step(here)
+    assert all(one.method == "GET" or one.is_review() for one in here.server.requests)
+
+
+@pytest.mark.parametrize("kinds", [("Role", "RoleBinding"), ("RoleBinding",)])
+def test_objects_that_an_administrator_has_created_need_no_permission(here, kinds):
+    here.run(WEB)
+    here.server.add(*(one for one in here.offline([WEB]) if one["kind"] in kinds))
+    here.server.reviews = {f"{kind.lower()}s": DENIED for kind in kinds}
+    assert_quiet_first_step(here)
+
+
+def test_a_new_or_converted_workload_needs_no_review(here):
+    here.server.reviews = NO_RBAC
+    assert warnings(step(here, [WEB], GOAL, "-n", "shop")[1]) == []
+    here.run_converted(WEB)
+    assert warnings(step(here, [WEB], GOAL)[1]) == []
+    assert questions(here) == []
 
 
 # ---- a pipeline in a Pod ----

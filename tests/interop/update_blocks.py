@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
+import yaml
 from interop.controllers import PATIENCE_S, Kubelet, cluster_with_pods, lock_of
 from interop.guide_user import TOOLS
 from interop.pasted_blocks import CONVERSION, Reader
@@ -105,6 +106,13 @@ def test_a_new_account_without_live(kubelet: Kubelet, tool: str) -> None:
     wait_for(lambda: not may(reader, old, renew), "the old account to lose its permissions", PATIENCE_S)
 
 
+def log_in_as_pipeline(reader: Reader) -> None:
+    reader.must(reader.kubectl("create serviceaccount pipeline"))
+    token = reader.must(reader.kubectl("create token pipeline")).stdout.strip()
+    reader.must(reader.type(f"kubectl config set-credentials admin --token={token}"))
+    assert "Forbidden" in reader.kubectl("get secrets").stderr
+
+
 @pytest.mark.parametrize("is_new", [False, True], ids=["conversion", "new installation"])
 def test_the_permissions_of_a_pipeline(kubelet: Kubelet, is_new: bool) -> None:
     reader = Reader(kubelet, "bash")
@@ -113,10 +121,7 @@ def test_the_permissions_of_a_pipeline(kubelet: Kubelet, is_new: bool) -> None:
     rights = (REPOSITORY / "deploy/rbac-pipeline.yaml").read_text().replace("namespace: default", f"namespace: {reader.namespace}")
     reader.server.kubectl("apply", "-f", "-", stdin=rights)
     wait_for(lambda: may(reader, "pipeline", "create roles"), "the pipeline's Role", PATIENCE_S)
-    reader.must(reader.kubectl("create serviceaccount pipeline"))
-    token = reader.must(reader.kubectl("create token pipeline")).stdout.strip()
-    reader.must(reader.type(f"kubectl config set-credentials admin --token={token}"))
-    assert "Forbidden" in reader.kubectl("get secrets").stderr
+    log_in_as_pipeline(reader)
 
     block = reader.block(*CONVERSION).replace("--live", "--live -n shop").replace("kubectl", "kubectl -n shop")
     for reader.tag, options in ("1", ""), ("1", ""), ("2", " --slots 2"):  # the last changes the Role
@@ -124,6 +129,60 @@ def test_the_permissions_of_a_pipeline(kubelet: Kubelet, is_new: bool) -> None:
         assert "forbidden" not in done.stderr.lower(), reader.story()
         reader.settle()
     assert reader.has_standbys() and "reports-leasehold configured" in done.stdout
+
+
+RBAC = "rbac.authorization.k8s.io"
+FIRST_STEP = "leasehold inject --live app.yaml --image leasehold:1 --replicas 3"
+
+
+def developer(kubelet: Kubelet, only_reads: list[str], *more_rules: Any) -> Reader:
+    """A user with a running application, and the permissions of rbac-pipeline.yaml. But the user may not write these resources."""
+    reader = Reader(kubelet, "bash")
+    reader.install()
+    role, binding = yaml.safe_load_all((REPOSITORY / "deploy/rbac-pipeline.yaml").read_text().replace("namespace: default", f"namespace: {reader.namespace}"))
+    role["rules"] = [{**rule, "resources": [resource], "verbs": ["get", "list"] if resource in only_reads else rule["verbs"]}
+                     for rule in role["rules"] for resource in rule["resources"]] + list(more_rules)
+    reader.server.kubectl("apply", "-f", "-", stdin=yaml.safe_dump_all([role, binding]))
+    wait_for(lambda: may(reader, "pipeline", "get roles"), "the pipeline's Role", PATIENCE_S)
+    log_in_as_pipeline(reader)
+    return reader
+
+
+@pytest.mark.parametrize(("only_reads", "kind"), [(["roles", "rolebindings"], "Role"), (["rolebindings"], "RoleBinding")])
+def test_a_developer_who_may_not_create_the_role_keeps_the_worker(kubelet: Kubelet, only_reads: list[str], kind: str) -> None:
+    reader = developer(kubelet, only_reads)
+    reader.assert_stops(reader.block(*CONVERSION), f"you may not create the {kind} reports-leasehold")
+
+
+def test_a_developer_converts_after_an_administrator_has_applied_the_role(kubelet: Kubelet) -> None:
+    reader = developer(kubelet, ["roles", "rolebindings"])
+    reader.edit = lambda text: text.replace(', "labels": {}', "")  # kubectl would patch the Role each time, since the server drops empty labels
+    output = yaml.safe_load_all(reader.must(reader.type(FIRST_STEP.replace(" --live", ""))).stdout)
+    reader.server.kubectl("apply", "-n", reader.namespace, "-f", "-", stdin=yaml.safe_dump_all(one for one in output if RBAC in one["apiVersion"]))
+    for _ in "first step", "second step":
+        reader.must(reader.follow(*CONVERSION))
+        reader.settle()
+    assert reader.has_standbys()
+
+
+def test_a_developer_who_may_not_patch_the_workload_gets_the_output(kubelet: Kubelet) -> None:
+    reader = developer(kubelet, ["roles", "rolebindings", "deployments"])
+    assert "kind: RoleBinding" in reader.must(reader.type(FIRST_STEP)).stdout
+
+
+def test_a_developer_who_may_create_only_this_role_converts_on_the_server_side(kubelet: Kubelet) -> None:
+    resources = ["roles", "rolebindings"]
+    reader = developer(kubelet, resources, {"apiGroups": [RBAC], "resources": resources, "resourceNames": ["reports-leasehold"], "verbs": ["create", "patch"]})
+    reader.must(reader.follow(REFERENCE, "kubectl patch deployment"))
+    reader.must(reader.paste(reader.block(*CONVERSION).replace("--server-side=false", "--server-side --force-conflicts")))
+    assert reader.is_converted()
+
+
+def test_a_developer_needs_each_permission_that_the_role_grants(kubelet: Kubelet) -> None:
+    """The guide warns of this, since `inject` does not check it."""
+    reader = developer(kubelet, ["leases"])
+    assert "attempting to grant RBAC permissions not currently held" in reader.follow(*CONVERSION).stderr
+    assert reader.is_converted()
 
 
 # ---- Helm ----

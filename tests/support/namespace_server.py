@@ -29,6 +29,9 @@ class Request:
     is_dry_run: bool
     body: Any
 
+    def is_review(self) -> bool:
+        return self.method == "POST" and self.body["kind"] == "SelfSubjectAccessReview"
+
 
 @dataclasses.dataclass
 class Rejection:
@@ -59,7 +62,8 @@ class NamespaceServer(contextlib.AbstractContextManager["NamespaceServer"]):
         self.requests: list[Request] = []
         self.namespace = NAMESPACE
         self.version = "v1.34.3"
-        self.review_allows = True  # the answer to each SelfSubjectAccessReview
+        self.review_allows = True  # the answer to a SelfSubjectAccessReview
+        self.reviews: dict[str, Answer] = {}  # other answers, by the resource that the review asks about
         self._parse = parse
         self._rejections: list[Rejection] = []
         self._uids = itertools.count(1)
@@ -93,7 +97,7 @@ class NamespaceServer(contextlib.AbstractContextManager["NamespaceServer"]):
         if url.path == "/version":
             return 200, {"gitVersion": self.version}
         if url.path.endswith("/selfsubjectaccessreviews"):
-            return 201, {"status": {"allowed": self.review_allows}}
+            return self.reviews.get(request.body["spec"]["resourceAttributes"]["resource"], (201, {"status": {"allowed": self.review_allows}}))
         if not resource or (name and (resource, name) not in self.objects):
             return failure(404, "not found")
         if part == "log":

@@ -9,7 +9,8 @@
 #include "cli/client/api.h"
 #include "wire/status.h"
 
-#define CLUSTER_RBAC "rbac.authorization.k8s.io/v1"
+#define CLUSTER_RBAC_GROUP "rbac.authorization.k8s.io"
+#define CLUSTER_RBAC CLUSTER_RBAC_GROUP "/v1"
 
 struct cluster_client {
     struct api *api;

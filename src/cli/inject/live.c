@@ -59,23 +59,63 @@ static bool read_services(const struct cluster_client *c, const struct inject *i
 
 /* ---- permissions ---- */
 
+struct permission {
+    const char *verb, *group, *resource, *name;
+};
+
+/* Asks whether the user has the permission. Returns the server's review, which the caller frees, or NULL after a failure. */
+static json_t *request_review(const struct cluster_client *c, struct permission p, struct cluster_answer *ret)
+{
+    json_t *question = json_pack("{ss ss s{s{ss ss ss ss ss}}}", "apiVersion", "authorization.k8s.io/v1", "kind", "SelfSubjectAccessReview",
+                                 "spec", "resourceAttributes", "verb", p.verb, "group", p.group, "resource", p.resource, "namespace",
+                                 c->namespace_, "name", p.name);
+    struct cluster_target target = cluster_target_of(question);
+    target.name = NULL;
+    target.is_global = true;
+
+    json_t *review = cluster_request(c, "POST", target, question, ret);
+    json_decref(question);
+    return review;
+}
+
 /* A proxy that allows only reads rejects the question. After any other failure, assume that the user may. */
 static bool may_patch(const struct cluster_client *c, const struct inject *input)
 {
     struct cluster_answer answer;
     const char *resource = tree_is(input->workload, "kind", "Deployment") ? "deployments" : "statefulsets";
-    json_t *question = json_pack("{ss ss s{s{ss ss ss ss ss}}}", "apiVersion", "authorization.k8s.io/v1", "kind", "SelfSubjectAccessReview",
-                                 "spec", "resourceAttributes", "verb", "patch", "group", "apps", "resource", resource, "namespace",
-                                 c->namespace_, "name", input->name);
-    struct cluster_target target = cluster_target_of(question);
-    target.name = NULL;
-    target.is_global = true;
-
-    json_t *review = cluster_request(c, "POST", target, question, &answer);
+    json_t *review = request_review(c, (struct permission){ "patch", "apps", resource, input->name }, &answer);
     bool is_allowed = review ? tree_is_true(review, "status.allowed") : answer.status / 100 != 4;
     json_decref(review);
-    json_decref(question);
     return is_allowed;
+}
+
+/* False only if the server says so. A dry run would not do: admission policies can deny it, and still accept the object that the user
+ * applies. The question has the name, since server-side apply works with a permission that is limited to that name. */
+static bool may_create(const struct cluster_client *c, const char *resource, const char *name)
+{
+    struct cluster_answer answer;
+    json_t *review = request_review(c, (struct permission){ "create", CLUSTER_RBAC_GROUP, resource, name }, &answer);
+    bool is_denied = json_is_false(tree_get(review, "status.allowed"));
+    json_decref(review);
+    return !is_denied;
+}
+
+/* Returns true if the Role or RoleBinding exists, and can be read. */
+static bool find_rbac_object(const struct cluster_client *c, const char *kind, const char *name, struct cluster_answer *ret)
+{
+    json_decref(cluster_request(c, "GET", (struct cluster_target){ .version = CLUSTER_RBAC, .kind = kind, .name = name }, NULL, ret));
+    return !ret->message[0];
+}
+
+/* Prints an error, and returns false. But a user who may not patch the workload cannot end its worker, and gets only a warning. */
+static bool report_denial(const struct cluster_client *c, const struct inject *input, const char *action, const char *name)
+{
+    bool would_apply = may_patch(c, input);
+    cli_log("inject",
+            "%syou may not %s %s, and without it no new Pod can lead: %s an account that may write Roles and RoleBindings "
+            "(docs/inject.md#in-a-pipeline)",
+            would_apply ? "" : "warning: ", action, name, would_apply ? "take this step with" : "apply the output with");
+    return !would_apply;
 }
 
 /* kubectl goes on after it was denied the Role, and replaces the worker's Pod by one that can never lead. Returns false after printing an
@@ -88,16 +128,18 @@ static bool check_role(const struct cluster_client *c, const struct step_facts *
         return true;
 
     snprintf(name, sizeof name, "%s" INJECT_RIGHTS_SUFFIX, f->input->name);
-    json_decref(cluster_request(c, "GET", (struct cluster_target){ .version = CLUSTER_RBAC, .kind = "Role", .name = name }, NULL, &answer));
-    if (answer.status != CLUSTER_FORBIDDEN)
-        return !answer.message[0] || answer.status == CLUSTER_NOT_FOUND || fail(c, "Role", &answer);
+    if (find_rbac_object(c, "Role", name, &answer))
+        return true;
+    if (answer.status == CLUSTER_FORBIDDEN)
+        return report_denial(c, f->input, "read the Role", name);
+    if (answer.status != CLUSTER_NOT_FOUND)
+        return fail(c, "Role", &answer);
 
-    bool would_apply = may_patch(c, f->input);
-    cli_log("inject",
-            "%syou may not read the Role %s, and without it no new Pod can lead: %s an account that may write Roles and RoleBindings "
-            "(docs/inject.md#in-a-pipeline)",
-            would_apply ? "" : "warning: ", name, would_apply ? "take this step with" : "apply the output with");
-    return !would_apply;
+    if (!may_create(c, "roles", name))
+        return report_denial(c, f->input, "create the Role", name);
+    if (!may_create(c, "rolebindings", name) && !find_rbac_object(c, "RoleBinding", name, &answer))
+        return report_denial(c, f->input, "create the RoleBinding", name);
+    return true;
 }
 
 /* ---- the output ---- */
