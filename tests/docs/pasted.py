@@ -43,6 +43,12 @@ def takes_both_steps(commands: str) -> bool:
     return bool(CHANGE.search(commands) and len(steps) > 1)
 
 
+def skips_the_wait(commands: str) -> bool:
+    """With --outlive, the rollout can wait for a Secret that the reader creates after the block."""
+    takes_a_step = re.search(r"leasehold inject [^&\n]*--live[^&\n]*\| kubectl apply|helm upgrade [^&\n]*--post-renderer ", commands)
+    return bool(takes_a_step) and "--outlive" not in commands and "&& kubectl rollout status" not in commands
+
+
 def has(pattern: str) -> Callable[[str], bool]:
     return lambda commands: bool(re.search(pattern, commands))
 
@@ -60,6 +66,7 @@ RULES: dict[str, Callable[[str], bool]] = {
     "a kuberc can cancel the deletion, with status 0: give --interactive=false": has(r"kubectl (-n \S+ )?delete (?![^|&\n]*--interactive=false)"),
     "a kuberc can choose server-side apply, which rejects a first step or a client's dry run: give --server-side=false":
         has(r"(leasehold inject [^&\n]*\| kubectl apply|kubectl apply(?=[^|&\n]*--dry-run=client))(?![^|&\n]*--server-side)"),
+    "run twice, the block can take the first step twice: end it with kubectl rollout status": skips_the_wait,
 }
 
 

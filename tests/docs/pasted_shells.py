@@ -103,6 +103,7 @@ FAULTY = (  # in the order of the rules
     'k() { kubectl "$@"; }',
     "kubectl delete lease reports",
     "leasehold inject app.yaml | kubectl apply -f -",
+    "leasehold inject --live app.yaml --replicas 3 | kubectl apply -f - --server-side=false",
 )
 
 

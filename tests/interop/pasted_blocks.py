@@ -112,6 +112,15 @@ def test_the_usual_path(kubelet: Kubelet, kubectl: str, shell: str, installed_by
     reader.assert_removes()
 
 
+def test_the_block_without_a_command_adds_the_standbys_in_its_second_run(kubelet: Kubelet) -> None:
+    reader = Reader(kubelet, "bash")
+    reader.install()
+    block = reader.block("inject.md", "daemon off;")
+    reader.must(reader.paste(f"{block}\n{block}"))
+    reader.settle()
+    assert reader.has_standbys(), reader.story()
+
+
 def test_the_removal_after_a_conversion_on_the_server_side(kubelet: Kubelet) -> None:
     """An apply on the client side would keep the Service's selector here."""
     reader = Reader(kubelet, "bash")
