@@ -4,6 +4,10 @@
 # Other programs export leader_election_master_status, too: kube-controller-manager, and operators written in Go. `and
 # leasehold_leader_known` selects the series of Leasehold. Groups of the same name in two namespaces count as one group, unless your scrape
 # configuration sets the label `namespace`.
+#
+# The rules assume the series of one cluster. In a store that several clusters share, as with Thanos or Mimir, a dead cluster raises no
+# critical alert while its groups have leaders in another cluster. To add the label `cluster` to the rules, see "Several clusters" in
+# docs/reference/monitoring.md.
 groups:
 - name: leasehold
   rules:
@@ -28,6 +32,7 @@ groups:
     # A failover takes a little longer than the lease duration, so wait for a minute. A leader counts from the moment it leads, even if its
     # worker starts slowly. The part after `or` finds groups without any candidate, which export no series any more. The alert for such a
     # group ends after six hours, since the group was probably removed on purpose. A scale to 0 raises no alert.
+    # But a leader no longer counts once it begins to stop. If your worker can need over a minute to stop, add that time to `for`.
     expr: |
       sum by (namespace, name) (leader_election_master_status and leasehold_leader_known) == 0
       or group by (namespace, name) (last_over_time(leasehold_leader_known[6h]))
@@ -42,7 +47,12 @@ groups:
   - alert: LeaseholdTwoLeaders
     # After a handover, Prometheus keeps the last sample of the old leader until the next scrape. Two minutes are longer than two scrapes.
     # The command has no -n, which would replace the namespace that the candidate uses.
-    expr: sum by (namespace, name) (leader_election_master_status and leasehold_leader_known) > 1
+    # A Pod that two jobs scrape at the same address counts once. Each series without the label `pod` counts, since two machines that
+    # scrape their own 127.0.0.1 have the same `instance`.
+    expr: |
+      sum by (namespace, name) (
+        max by (namespace, name, lock, lock_name, instance, pod) (leader_election_master_status{pod!=""} and leasehold_leader_known)
+        or (leader_election_master_status{pod=""} and leasehold_leader_known)) > 1
     for: 2m
     labels:
       severity: critical

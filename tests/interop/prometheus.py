@@ -2,6 +2,7 @@
 import functools
 import http.client
 import json
+import pathlib
 import re
 import subprocess
 import tempfile
@@ -9,10 +10,12 @@ import unittest
 
 from interop.realserver import HERE, REPOSITORY
 from support import LEASEHOLD
+from support.manual import blocks_of
 from support.process import die_with_parent, wait_for
 from support.server import free_ports
 
 PATIENCE_S = 60
+RULES = REPOSITORY / "deploy" / "prometheus-rules.yml"
 METRIC = r"(?:leasehold|leader_election)_\w+"
 
 
@@ -79,11 +82,13 @@ SCALES = {
     "a Pod whose name ends in a number": (gone("g", "g-7c9d5f6b84-24567") + deployment("g", ZERO), []),
     "a long name": (gone("g", (LONG + POD)[:58] + "k8s2p") + deployment(LONG, ZERO), []),
     "a restart of kube-state-metrics": (gone("g", "g" + POD) + deployment("g", "0x5 stale _x2 0x30"), []),
-    "a drain of four minutes": (series_of("g", "g" + POD, leader_election_master_status="1x14 stale", leasehold_leader_known="1x14 stale",
+    "unready before the stop": (series_of("g", "g" + POD, leader_election_master_status="1x14 stale", leasehold_leader_known="1x14 stale",
                                           leasehold_heirs="2x10 0x3 stale", leasehold_worker_ready="1x10 0x3 stale") + deployment("g", ZERO), []),
 
+    "a stop of three minutes": (series_of("g", "g" + POD, leader_election_master_status="1x10 0x2 stale", leasehold_leader_known="1x13 stale")
+                                + deployment("g", ZERO), ["NobodyLeads g"]),
     "an unready leader": (unready("g" + POD) + deployment("g", THREE), ["NoHeirs g", "WorkerNotReady g"]),
-    "an unready leader of a Rollout, or a long drain": (unready("g" + POD) + deployment("g", ZERO), ["NoHeirs g", "WorkerNotReady g"]),
+    "an unready leader of a Rollout": (unready("g" + POD) + deployment("g", ZERO), ["NoHeirs g", "WorkerNotReady g"]),
     "an unready leader of Flagger": (unready("") + deployment("g", ZERO) + deployment("g-primary", THREE), ["NoHeirs g", "WorkerNotReady g"]),
     "an unready leader of a DaemonSet": (unready("g" + DAEMON) + deployment("g", ZERO), ["NoHeirs g", "WorkerNotReady g"]),
     "no Pod of Flagger": (gone("g", "g-primary" + POD) + deployment("g", ZERO) + deployment("g-primary", THREE), ["NobodyLeads g"]),
@@ -109,6 +114,33 @@ SCALES = {
 }
 
 
+def labelled(series, **labels):
+    added = "".join(f', {name}="{value}"' for name, value in labels.items())
+    return [{**one, "series": one["series"][:-1] + added + "}"} for one in series]
+
+
+def leader(pod, **labels):
+    return labelled(series_of("g", pod, leader_election_master_status="1x40", leasehold_leader_known="1x40"), **labels)
+
+
+def scraped_twice(pod, instance):
+    return leader(pod, instance=instance, job="pods") + leader(pod, instance=instance, job="a/g", container="g", endpoint="http")
+
+
+# The series of each story, and the leaders that LeaseholdTwoLeaders counts.
+SCRAPES = {
+    "two jobs scrape the leader": (scraped_twice("g-0", "x:1"), 1),
+    "two jobs scrape two leaders": (scraped_twice("g-0", "x:1") + scraped_twice("g-1", "y:1"), 2),
+    "each job finds another leader": (leader("g-0", instance="x:1", job="a") + leader("g-1", instance="y:1", job="b"), 2),
+    "two machines scrape their loopback": (leader("", instance="127.0.0.1:1", host="x") + leader("", instance="127.0.0.1:1", host="y"), 2),
+    "two machines differ only in the job": (scraped_twice("", "127.0.0.1:1"), 2),
+    "two Pods scrape their loopback": (leader("g-0", instance="127.0.0.1:1") + leader("g-1", instance="127.0.0.1:1"), 2),
+    "two processes in one Pod": (leader("g-0", instance="x:1") + leader("g-0", instance="x:2"), 2),
+    "a Pod and a machine": (leader("g-0", instance="127.0.0.1:1") + leader("", instance="127.0.0.1:1"), 2),
+    "one process holds two locks": (leader("g-0", instance="x:1", lock_name="a") + leader("g-0", instance="x:1", lock_name="b"), 2),
+}
+
+
 def terms(pod, counted, started):
     return series_of("g", pod, leasehold_terms_total=counted, leasehold_start_time_seconds=started)
 
@@ -129,12 +161,12 @@ class Prometheus(unittest.TestCase):
         self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
         return done.stdout
 
-    def answers(self, series, question, minute, expected):
+    def answers(self, series, question, minute, expected, rules=RULES):
         """With a sample each minute, the question has these answers: {labels: value}."""
         samples = [{"labels": labels, "value": value} for labels, value in expected.items()]
         test = {"interval": "1m", "input_series": series, "promql_expr_test": [{"expr": question, "eval_time": f"{minute}m", "exp_samples": samples}]}
         with tempfile.NamedTemporaryFile("w", suffix=".yml") as file:
-            json.dump({"rule_files": [str(REPOSITORY / "deploy" / "prometheus-rules.yml")], "tests": [test]}, file)
+            json.dump({"rule_files": [str(rules)], "tests": [test]}, file)
             file.flush()
             self.assertIn("SUCCESS", self.good(promtool("test", "rules", file.name)))
 
@@ -143,6 +175,39 @@ class Prometheus(unittest.TestCase):
         for story, (series, alerts) in SCALES.items():
             with self.subTest(story):
                 self.answers(series, fired, 40, {'{{alertname="Leasehold{}", name="{}"}}'.format(*alert.split()): 1 for alert in alerts})
+
+    def test_only_two_scrapes_of_one_pod_count_as_one_leader(self):
+        expression = re.search(r"(?s)alert: LeaseholdTwoLeaders.*?expr: \|?(.*?)for:", RULES.read_text())[1]
+        alert = 'ALERTS{alertname="LeaseholdTwoLeaders", alertstate="firing", severity="critical", namespace="a", name="g"}'
+        for story, (series, count) in SCRAPES.items():
+            with self.subTest(story):
+                self.answers(series, f"ALERTS or ({expression})", 10, {alert: 1, '{namespace="a", name="g"}': count} if count > 1 else {})
+
+    def test_by_default_a_group_spans_clusters(self):
+        """That serves candidates in several clusters that share one lock. It also hides a dead cluster, as the manual says."""
+        healthy = leader("g-0", instance="x:1", cluster="one")
+        standby = series_of("g", "g-0", leader_election_master_status="0x40", leasehold_leader_known="1x40")
+        for series, expected in (standby, {}), (gone("g", "g-0"), {}), (leader("g-0"), {'{alertname="LeaseholdTwoLeaders"}': 1}):
+            self.answers(healthy + labelled(series, instance="y:1", cluster="two"), "group by (alertname, cluster) (ALERTS)", 30, expected)
+
+    def test_the_recipe_for_several_clusters(self):
+        """Each story raises its usual alerts, although a second cluster has a healthy group of the same name."""
+        page = "docs/reference/monitoring.md"
+        recipe, = (block.text for block in blocks_of(page, (REPOSITORY / page).read_text()) if RULES.name in block.text)
+        healthy = labelled(leader("g-0", instance="x:1") + series_of("g", "g-0", leasehold_worker_ready="1x40") + deployment("g", THREE), cluster="one")
+        stories = {story: SCALES[story] for story in ("a Deployment", "a StatefulSet", "deleted", "a candidate is left", "an unready leader")}
+        stories |= {"healthy": (scraped_twice("g-0", "x:1"), []), "two leaders": (leader("g-0") + leader("g-1"), ["TwoLeaders g"])}
+        fired = 'group by (alertname, name, cluster) (last_over_time(ALERTS{alertstate="firing"}[1h]))'
+
+        with tempfile.TemporaryDirectory() as folder:
+            pathlib.Path(folder, "deploy").symlink_to(RULES.parent)
+            subprocess.run(["sh", "-ec", recipe], cwd=folder, check=True)
+            rules, = pathlib.Path(folder).glob("*.yml")
+            self.assertNotRegex(rules.read_text(), r"\b(by|on) ?\((?!cluster,)", "the recipe has missed a list of labels")
+            for story, (series, alerts) in stories.items():
+                with self.subTest(story):
+                    expected = {'{{alertname="Leasehold{}", name="{}", cluster="two"}}'.format(*alert.split()): 1 for alert in alerts}
+                    self.answers(healthy + labelled(series, cluster="two"), fired, 40, expected, rules)
 
     def test_pods_that_never_start_raise_an_alert_only_within_six_hours(self):
         fires = 'count(ALERTS{alertname="LeaseholdNobodyLeads", alertstate="firing"})'
