@@ -35,6 +35,16 @@ class Installed(unittest.TestCase):
         self.must("sh", "-c", "cc -o program program.c $(pkg-config --cflags --libs leasehold)")
         self.must("./program")
 
+    def test_zsh_finds_the_completion(self):
+        self.must("make", "-C", SOURCE, "-o", "build", "install", f"BUILD={BUILD}")
+        # -u: in a user namespace, the files of zsh itself seem to have an unknown owner.
+        script = "autoload -U compinit; compinit -D -u; autoload +X _leasehold; print $_comps[leasehold] $functions_source[_leasehold]"
+        self.assertEqual(self.must("zsh", "-fc", script), "_leasehold /usr/local/share/zsh/site-functions/_leasehold\n")
+
+    def test_the_completion_stays_where_users_have_pointed_their_fpath(self):
+        self.must("make", "-C", SOURCE, "-o", "build", "install", f"BUILD={BUILD}")
+        self.assertEqual(self.must("cat", "/usr/local/share/zsh/vendor-completions/_leasehold"), self.must("leasehold", "completion", "zsh"))
+
     def test_the_manual_has_no_dead_links(self):
         self.must("make", "-C", SOURCE, "-o", "build", "install", f"BUILD={BUILD}")
         manual = pathlib.Path("/usr/local/share/doc/leasehold")
