@@ -52,7 +52,8 @@ struct inject_request step_request(const struct step_facts *f, const struct step
 /* True if the workload is missing, and kubectl would look in another namespace. No advice may then name the one that was read. */
 bool step_misses_namespace(const struct step_facts *f);
 
-/* True if `object` of the input is another workload, which the output would leave unconverted. Then it writes a sentence. */
+/* True if `object` of the input is another workload, which is converted in the cluster, and which the output would turn back into an
+ * unconverted one. Then it writes a sentence. */
 bool step_undoes(const struct step_facts *f, json_t *object, char ret[MESSAGE_MAX]);
 
 /* Writes a command of kubectl for the workload, with a verb like "delete". Returns `ret`. */

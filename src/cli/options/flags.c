@@ -213,7 +213,8 @@ static void keep_older_live(int argc, char **words)
     }
 }
 
-/* Reads the first `argc` words. Returns true if the command continues. Else it has printed an error, or the help and set *ret_code. */
+/* Reads the first `argc` words. Returns true if the command should continue. Else it has printed an error, or it has printed the help
+ * and set *ret_code. */
 static bool read_words(struct arguments *a, int argc, const struct setting *of_run, int *ret_code)
 {
     struct scanner scanner;

@@ -1,4 +1,5 @@
-/* Which options a command has, and its help. scripts/reference.py copies it to docs/reference: run `make reference` after a change. */
+/* Which options a command has, and its help. scripts/reference.py makes the tables of docs/reference from this help: run
+ * `make reference` after a change. */
 #include <ctype.h>
 #include <string.h>
 
