@@ -4,7 +4,9 @@ import re
 import shutil
 import subprocess
 
+import yaml
 from e2e.cli_world import LEASEHOLD, PATIENCE, World
+from e2e.live_world import open_namespace
 from support import BUILD
 from support.manual import ROOT
 from support.process import alone, wait_for
@@ -48,13 +50,22 @@ class Examples(World):
         self.assertEqual(len([self.example(command) for command in commands]), 19, "play the example of a new command here")
 
     def test_commands_that_end(self):
-        for command, part in (("run", "worked"), ("dev", "worked"), ("inject", "kind: Deployment"), ("preflight", "kind: Pod"),
+        for command, part in (("run", "worked"), ("dev", "worked"),
                               ("completion", "complete "), ("version", "leasehold "), ("help", "Usage: leasehold run")):
             self.assertIn(part, self.play(command))
         self.assertIn("worked", self.play("wait-turn", LEASEHOLD, "run", "reports", "--warm", "--"))
         self.assertIn("reports", self.play("doctor", *alone()))
         self.play("install")
         self.assertTrue(os.access(self.folder / "leasehold", os.X_OK))
+
+    def test_a_conversion(self):
+        guide = (ROOT / "docs/inject.md").read_text().replace("REGISTRY", "registry.example.com")
+        with open_namespace(self.folder) as namespace:
+            namespace.server.add(yaml.safe_load((self.folder / "app.yaml").read_text()))
+            self.environment["KUBECONFIG"] = str(self.folder / "config")
+            for command, part in ("preflight", "Checking Deployment reports in namespace shop"), ("inject", "uid: uid-1"):
+                self.assertIn(part, self.play(command))
+                self.assertIn(self.example(command), guide)
 
     def test_a_candidate_and_its_observers(self):
         self.request("POST", "/api/v1/namespaces/default/pods", {"metadata": {"name": "reports-0", "labels": {"app": "reports"}}})

@@ -219,6 +219,22 @@ def options_of(command):
     return dict(re.findall(r"^ {2,6}(?:-\w, )?(--[a-z-]+)( [A-Za-z])?", text, re.MULTILINE))
 
 
+def test_the_refusal_of_a_namespace_names_live():
+    done = call(IMAGE, "-n", "shop")
+    released = "leasehold inject: --namespace cannot be used with inject: the lock is in the namespace of the Pods; give the namespace to kubectl or Helm"
+    assert (done.returncode, done.stdout) == (2, "")
+    assert done.stderr.startswith(released)
+    assert "add --live" in done.stderr
+
+
+@pytest.mark.parametrize("command", ["run", "inject"])
+def test_the_help_names_each_use_of_the_stop_timeout(command):
+    text = subprocess.run([BUILD / "leasehold", command, "--help=all"], capture_output=True, text=True, check=True).stdout
+    meaning = " ".join(text.partition("--stop-timeout DURATION")[2].partition("[")[0].split())
+    for use in "after the lease was lost", "a job's background processes", "--signal-group", "ignore the stop signal":
+        assert use in meaning
+
+
 def test_the_help_lists_the_options_that_inject_accepts():
     listed = options_of("inject")
     samples = {"--once-every": "1h", "--skipped-status": "1"}

@@ -20,7 +20,8 @@ struct setting inject_flags[INJECT_FLAGS + 1] = {
                          .traits = SETTING_IS_NEWER },
     [FLAG_LIVE] = { "live", 0, NULL,
                     .help = "ask the cluster that --kubeconfig, --context and -n choose. With it, inject prints the step that is safe now, "
-                            "and preflight checks both steps and runs the Pod, with all findings if -v is given",
+                            "and preflight checks both steps and runs a test Pod, with all findings if -v is given. Without it, "
+                            "preflight only prints the manifests for that Pod",
                     .traits = SETTING_IS_NEWER },
 };
 

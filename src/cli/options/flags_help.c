@@ -27,7 +27,8 @@ const char *flags_objection_for_pod(const char *name)
     static const struct {
         const char *names, *reason;
     } objections[] = {
-        { "namespace", "the lock is in the namespace of the Pods; give the namespace to kubectl or Helm" },
+        { "namespace", "the lock is in the namespace of the Pods; give the namespace to kubectl or Helm, and add --live if "
+                       "Leasehold should read that namespace in the cluster" },
         { "kubeconfig context cluster user as as-uid as-group as-user-extra",
           "inject contacts no server without --live, and the Pods use their service account; give it to kubectl or Helm" },
         { "config", "the Role and the releaser depend on the settings in that file; give them as options" },
