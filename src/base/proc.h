@@ -6,7 +6,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* Reads the file `name` of a folder as a string, which is cut off to fit. Returns its length, or -1 with errno and an empty string. */
+/* Reads the file `name` of a folder as a string, which is cut off to fit. Returns its length, or -1 with errno; the string is then empty.
+ */
 ssize_t proc_read(int folder_fd, const char *name, char *ret, size_t size);
 
 /* Reads the first number after `label`, such as "\nUid:", in /proc/PID/status. Returns false if the process has ended. */

@@ -55,7 +55,8 @@ static int read_entry(struct reading *r, const struct entry *e)
         r->has_camels = true;
         return key == CAMEL_KEY_UNKNOWN ? LEASEHOLD_ERR_OPTION : set(r, e, id, true);
     }
-    /* Those releases reject every key with our prefix. But a group keeps its lock when such a key is added, unless it names the lock. */
+    /* Those releases reject every key with our prefix. But a group must keep its lock when such a key is added, unless it names the lock.
+     */
     bool names_lock = key_is(e->key, "leasehold.lock") || key_is(e->key, "leasehold.lock-name") || key_is(e->key, "leasehold.namespace");
     if (is_dotted && !names_lock) {
         r->has_dotted = true;

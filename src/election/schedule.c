@@ -90,7 +90,8 @@ static int64_t next_write_at(const struct election *e, leasehold_time now, enum 
         *purpose = ELECTION_RENEW;
         break;
     case ELECTION_PAUSED:
-        /* If nothing proves that the record is ours, another candidate may have led. Then its work must end before ours continues. */
+        /* If nothing proves that the record is ours, another candidate may have led. Then its work must have ended before ours continues.
+         */
         at = e->writes.ours ? NOW : reached_by_all_at(e->observed.wait_until, now);
         *purpose = ELECTION_RENEW;
         break;

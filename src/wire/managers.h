@@ -1,6 +1,7 @@
 /* metadata.managedFields of a lock: which client wrote what, and how a write begins the list or makes it shorter.
  *
- * Here: reading the list of a received object, and what the next write sends in its place. Not here: its meaning (src/election). */
+ * Here: reading the list of a received object, and what the next write sends in its place. Not here: what follows from it (src/election).
+ */
 #ifndef LEASEHOLD_WIRE_MANAGERS_H
 #define LEASEHOLD_WIRE_MANAGERS_H
 

@@ -51,7 +51,8 @@ static int end_promises(struct release *r, const char *group, const char *path, 
     if (!handover.token && object_version(object, &version) == 0)
         handover = (struct handover){ .token = version.resource_version, .inexact = true };
 
-    /* Heirs promise nothing to a record without a holder. A candidate that distrusts a release ignores a second, so undo the first. */
+    /* Heirs promise nothing to a record without a holder. A candidate that distrusts a release ignores a second one, so we undo the first.
+     */
     int code = EXIT_OK;
     if (r->declared.mark.released)
         code = release_replace(r, path, object, r->dialect->put(object, group, held, held->holder));

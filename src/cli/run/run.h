@@ -1,5 +1,6 @@
 /* The state of `leasehold run`. config.c reads the command line. run.c opens what it names, and starts the supervisor. loop.c is the
- * process that takes part in the election: elector.c decides, and outputs.c reports. log.c logs events of library and API server. */
+ * process that takes part in the election: elector.c decides, and outputs.c reports. log.c logs events of the library and the API server.
+ */
 #ifndef LEASEHOLD_CLI_RUN_RUN_H
 #define LEASEHOLD_CLI_RUN_RUN_H
 

@@ -43,7 +43,8 @@ static bool is_of_this_tick(const struct once_every *t, const struct once_every_
     return run->start_us && llabs(run->start_us - t->own.start_us) < t->interval_us / 2;
 }
 
-/* `is_alive`: the holder has just renewed the lock. ONCE_EVERY_OPEN leaves it to the election to wait until the lock is free. */
+/* The decision. `is_alive`: the holder has just renewed the lock. ONCE_EVERY_OPEN leaves it to the election to wait until the lock is free.
+ */
 static enum once_every_end decide(const struct once_every *t, const struct once_every_note *note, const struct record *record,
                                   bool is_alive, int64_t now_us)
 {

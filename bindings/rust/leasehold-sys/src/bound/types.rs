@@ -84,7 +84,7 @@ pub const LEASEHOLD_EVENT_MEMBERS_CHANGED: c_int = 8;
 /// there is no such Pod, this process may not read it, or it has no address yet. Only with the option leader-address=yes. The event
 /// comes once after each LEADER_CHANGED that names a leader, unless the leader changes again first.
 pub const LEASEHOLD_EVENT_LEADER_ADDRESS: c_int = 9;
-/// After leasehold_group_work_paused(): the library tries to renew the lease while the work is frozen. RESUMED or STOP_WORK follows.
+/// After leasehold_group_work_paused(): the library tries to renew the lease while the work stays frozen. RESUMED or STOP_WORK follows.
 pub const LEASEHOLD_EVENT_PAUSED: c_int = 10;
 /// The lease was renewed, and nobody else has led meanwhile: the frozen work of this term may continue, with the same fencing token. It
 /// may run until leasehold_event_leading_until_ns(), as after STARTED_LEADING.
