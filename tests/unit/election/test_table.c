@@ -15,6 +15,11 @@
 #define R ELECTION_RELEASING
 #define X ELECTION_CLOSED
 
+static const char *const state_names[ELECTION_STATES] = {
+    [N] = "new", [O] = "observer", [C] = "candidate", [L] = "leader", [F] = "finishing",
+    [S_] = "stopping", [P] = "paused", [R] = "releasing", [X] = "closed",
+};
+
 /* Rows: the state before. Columns: events in the order of enum election_event_kind. READ shows another holder, WATCHED a
  * release, WRITTEN what was written (or, where nothing is under way, another holder). */
 static const enum election_state after[ELECTION_STATES][ELECTION_EVENT_KINDS] = {
@@ -98,7 +103,8 @@ static void every_input_in_every_state(void **state)
             again_ = stage_;
             AT (4) { feed(S, (enum election_event_kind)kind); }
             if (S->e.state != after[from][kind])
-                fail_msg("state %d, event %d: state %d instead of %d", from, kind, S->e.state, after[from][kind]);
+                fail_msg("%s, event %d: %s instead of %s", state_names[from], kind, state_names[S->e.state],
+                         state_names[after[from][kind]]);
             if (from == O || from == N || from == X)
                 assert_int_equal(S->u.write.kind, ELECTION_WRITE_NONE);
             if (from != C)

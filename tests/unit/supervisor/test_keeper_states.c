@@ -53,6 +53,12 @@ static char letter_of(enum keeper_state state, enum keeper_event event)
     return letters[cell.next];
 }
 
+static const char *name_of(char letter)
+{
+    const char *found = strchr(letters, letter);
+    return found && letter ? state_names[found - letters] : "ignored";
+}
+
 static void every_cell_leads_where_it_should(void **unused)
 {
     (void)unused;
@@ -60,7 +66,8 @@ static void every_cell_leads_where_it_should(void **unused)
         for (enum keeper_event event = 0; event < KEEPER_EVENTS; event++) {
             char next = letter_of(state, event);
             if (next != next_states[state][event])
-                fail_msg("%s, event %d: leads to %c, not %c", state_names[state], (int)event, next, next_states[state][event]);
+                fail_msg("%s, event %d: %s instead of %s", state_names[state], (int)event, name_of(next),
+                         name_of(next_states[state][event]));
         }
 }
 
