@@ -3,6 +3,7 @@
 sim=$1
 # shellcheck disable=SC3045 # dash and bash have -c
 ulimit -c 0
+export ASAN_OPTIONS=handle_segv=0:handle_sigill=0:handle_sigtrap=0 # these runs crash on purpose
 
 # expect PATTERN OUTPUT
 expect() {
