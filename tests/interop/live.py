@@ -112,6 +112,7 @@ class Relay(http.server.BaseHTTPRequestHandler):
         if self.path == "/version" and self.server.version:
             return self.answer(200, json.dumps({"gitVersion": self.server.version}).encode())
 
+        ends_pods = self.server.ends_pods  # a test can change it as soon as the server has the Pod
         with contextlib.closing(self.server.real.connect(60)) as connection:
             headers = {name: self.headers[name] for name in ("Authorization", "Content-Type") if name in self.headers}
             connection.request(self.command, self.path, body, headers)
@@ -119,7 +120,7 @@ class Relay(http.server.BaseHTTPRequestHandler):
             text = answer.read()
         if answer.status == 201 and "dryRun" not in self.path:
             created = json.loads(text)
-            if created["kind"] == "Pod" and self.server.ends_pods:
+            if created["kind"] == "Pod" and ends_pods:
                 self.end_pod(created)
             self.server.after_creation(created)
             if created["kind"] == self.server.loses_creation_of:
