@@ -609,8 +609,9 @@ static void the_keeper_has_the_deadline_of_the_base_group(void **state)
     EXPECT(works(a));
 
     a->is_elector_stalled = true;
-    pass(FAILOVER_MS);
-    EXPECT(works(b) && !works(a));
+    for (int ms = 0; ms < FAILOVER_MS && !works(b); ms += STAGE_STEP_MS)
+        pass(STAGE_STEP_MS);
+    EXPECT(works(b) && !works(a)); /* the stage itself excuses an overlap if the base group is forbidden */
 }
 
 static void frozen_work_continues_when_both_locks_are_renewed(void **state)
