@@ -183,6 +183,14 @@ struct httpd *httpd_close(struct httpd *h)
     return NULL;
 }
 
+/* A deferred callback holds a reference to the buffers of its connection until it has run, and event_base_free() would only cancel it.
+ * libevent also defers callbacks by itself, while the input of a connection is full. */
+void httpd_free_base(struct event_base *base)
+{
+    (void)event_base_loop(base, EVLOOP_NONBLOCK);
+    event_base_free(base);
+}
+
 size_t httpd_connection_count(const struct httpd *h)
 {
     return h->connections;

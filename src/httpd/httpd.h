@@ -69,6 +69,8 @@ void httpd_close_all(struct httpd *h);
 /* While the server is frozen, it accepts connections, but reads nothing from them. */
 void httpd_freeze(struct httpd *h, bool frozen);
 struct httpd *httpd_close(struct httpd *h);
+/* Frees an event base that a server has used. Call it after httpd_close(), and after you have freed your own events. */
+void httpd_free_base(struct event_base *base);
 size_t httpd_connection_count(const struct httpd *h);
 
 /* Returns the value of a header, or NULL if it is absent. Ignores the case of its name. */

@@ -115,7 +115,7 @@ static void take_down(struct status_server *p)
     BUG_UNLESS(!p->readers && !p->waiters);
     event_free(p->on_wake);
     event_free(p->on_tick);
-    event_base_free(p->base);
+    httpd_free_base(p->base);
     for (size_t i = 0; i < STATUS_SERVER_LINES_MAX; i++)
         free(p->lines[i].text);
     close(p->wake_fd);

@@ -206,7 +206,7 @@ struct devserver *devserver_close(struct devserver *d)
     event_free(d->stop);
     event_free(d->thaw);
     event_free(d->rebirth);
-    event_base_free(d->base);
+    httpd_free_base(d->base);
     fd_close(d->listen_fd);
     close(d->stop_fd);
     for (size_t i = 0; d->allow_hosts[i]; i++)

@@ -30,6 +30,25 @@ static struct server {
     struct httpd_connection *held; /* a request for /wait that is not answered */
 } server;
 
+static size_t libevent_blocks; /* allocated, and not yet freed */
+
+static void *counted_realloc(void *block, size_t size)
+{
+    libevent_blocks += !block;
+    return realloc(block, size);
+}
+
+static void *counted_malloc(size_t size)
+{
+    return counted_realloc(NULL, size);
+}
+
+static void counted_free(void *block)
+{
+    libevent_blocks -= block != NULL;
+    free(block);
+}
+
 static void answer(void *user, struct httpd_connection *c, const struct httpd_request *request)
 {
     static char text[ANSWER_BYTES];
@@ -62,7 +81,7 @@ static int close_server(void **state)
 {
     (void)state;
     httpd_close(server.http);
-    event_base_free(server.base);
+    httpd_free_base(server.base);
     return 0;
 }
 
@@ -245,6 +264,22 @@ static void a_new_client_takes_the_place_that_matters_least(void **state)
         close(fds[i]);
 }
 
+static void a_server_that_closes_before_the_next_request_frees_its_buffers(void **state)
+{
+    size_t blocks_before = libevent_blocks;
+    open_server(state);
+    int fd = connect_client();
+    say(fd, "GET /wait HTTP/1.1\r\n\r\nGET / HTTP/1.1\r\n\r\n");
+    assert_non_null(server.held);
+    assert_true(libevent_blocks > blocks_before);
+
+    httpd_reply(server.held, 200, "text/plain", NULL, "ok", 2); /* defers a callback for the second request */
+    close_server(state);
+    close(fd);
+    assert_int_equal(server.requests, 1);
+    assert_int_equal(libevent_blocks, blocks_before);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -253,6 +288,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_body_is_taken_where_it_is_wanted, open_server, close_server),
         cmocka_unit_test_setup_teardown(a_client_is_owed_one_answer_at_a_time, open_server, close_server),
         cmocka_unit_test_setup_teardown(a_new_client_takes_the_place_that_matters_least, open_server, close_server),
+        cmocka_unit_test(a_server_that_closes_before_the_next_request_frees_its_buffers),
     };
+    event_set_mem_functions(counted_malloc, counted_realloc, counted_free);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
