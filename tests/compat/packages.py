@@ -59,8 +59,7 @@ default = ["tokio"]
 [dependencies]
 libc = "0.2"
 leasehold = {{ path = "{new}", features = ["tokio"] }}
-tokio = {{ version = "1.36", features = ["macros", "rt-multi-thread", "signal", "sync", "time"] }}
-tokio-stream = {{ version = "0.1.15", default-features = false }}
+{dependencies}
 """
 
 
@@ -142,7 +141,9 @@ class Packages:
         """Old tests that compile show that the names are there."""
         program = self.folder / "rust"
         program.mkdir(exist_ok=True)
-        (program / "Cargo.toml").write_text(CARGO.format(old=self.old.source / "bindings/rust/leasehold", new=ROOT / "bindings/rust/leasehold"))
+        old = self.old.source / "bindings/rust/leasehold"
+        dependencies = (old / "Cargo.toml").read_text().split("[dev-dependencies]\n")[1].split("\n[")[0]
+        (program / "Cargo.toml").write_text(CARGO.format(old=old, new=ROOT / "bindings/rust/leasehold", dependencies=dependencies))
         (program / "Cargo.lock").write_text((ROOT / "bindings/rust/Cargo.lock").read_text())
         output_of([find_cargo(), "build", "--quiet", "--bins", "--tests"], program, **self.environment, LEASEHOLD_NO_BUNDLED="1")
         self.leads(program / "target/debug/service")
