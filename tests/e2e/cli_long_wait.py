@@ -133,8 +133,13 @@ class LongWait(Workers):
         wait_for(lambda: self.leasehold(*command).returncode == 0 or self.lease(way)["spec"].get("holderIdentity") == f"{way}-b", way)
         released = time.clock_gettime_ns(time.CLOCK_BOOTTIME)
         self.works(f"{way}-b", released + 10**9)
-        self.assertLess(self.stamps(f"{way}-a")[-1][0], released, way)
         self.assert_no_overlap(f"{way}-a", f"{way}-b")
+
+        # A slow server makes the leader's lease longer. The heir has seen that lease. But most edits remove it from the record, and then the
+        # command waits only 4 s. That is the limit `longer-lease` of docs/reference/exceptions.md.
+        lease_was_longer = "the lease is 15s instead of 4s" in (self.folder / f"{way}-a.log").read_text()
+        if not lease_was_longer or way in ("unchanged", "cleared", "renamed"):
+            self.assertLess(self.stamps(f"{way}-a")[-1][0], released, way)
 
     @pytest.mark.timed
     def test_a_wrong_declaration_is_safe_while_an_heir_reaches_the_server(self):
