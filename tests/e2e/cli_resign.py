@@ -77,11 +77,10 @@ class Resign(World):
     @pytest.mark.timed
     def test_a_young_term_need_not_be_renewed_first(self):
         """Its token is not in the record yet. In the ConfigMap, another group writes the object meanwhile."""
-        slow = ("--lease-duration", "10m", "--retry-period", "1s")
         self.stand("configmap", "h", "x")
         for lock in ("lease", "configmap"):
             for identity in "ab":
-                self.stand(lock, "g", identity, slow)
+                self.stand(lock, "g", identity, RARE_RENEWALS)
             wait_for(lambda: self.leader(lock, "g"), "a leader")
             for number in range(4):
                 before = self.leader(lock, "g")
