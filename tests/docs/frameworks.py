@@ -25,6 +25,19 @@ with leasehold.Service() as service:
     threading.Thread(target=service.lead, args=("reports", lambda term: (working.set(), term.wait(None), time.sleep(0.3)))).start()
     working.wait()
 """
+# The child has copies of all green threads. Its exit status says whether the copy of the work has stopped.
+FORKS = """
+import leasehold, os, threading, time
+working, cleaned = threading.Event(), threading.Event()
+with leasehold.Service() as service:
+    threading.Thread(target=service.lead, args=("reports", lambda term: (working.set(), term.wait(None), cleaned.set()))).start()
+    working.wait()
+    time.sleep(0.5)
+    if not (child := os.fork()):
+        os._exit(cleaned.wait(2))
+    assert os.waitpid(child, 0)[1] == 0, "the child has run the clean-up"
+assert cleaned.is_set()
+"""
 FLASK = """
 import flask, flask_apscheduler
 extension = flask_apscheduler.APScheduler(app=flask.Flask(__name__))
@@ -277,6 +290,10 @@ class Eventlet(Application):
 
 class Gevent(Eventlet):
     PATCH = "import gevent.monkey; gevent.monkey.patch_all()\n"
+
+    def test_a_forked_child_runs_no_clean_up(self) -> None:
+        self.write("main.py", self.PATCH + FORKS)
+        self.assertEqual(self.start("main", "main.py").wait(PATIENCE), 0, self.log("main"))
 
 
 class RealChild(Application):
