@@ -18,6 +18,9 @@ if(NOT LEASEHOLD_SANITIZE AND NOT LEASEHOLD_COVERAGE)
     ENVIRONMENT "CC=${CMAKE_C_COMPILER};CXX=${CMAKE_CXX_COMPILER}")
   add_test(NAME docs/advice COMMAND ${pytest} ${CMAKE_CURRENT_SOURCE_DIR}/advice.py)
   set_tests_properties(docs/advice PROPERTIES TIMEOUT 1200 LABELS "docs;packages" ENVIRONMENT "CC=${CMAKE_C_COMPILER}")
+  add_test(NAME docs/full_stderr COMMAND ${pytest} ${CMAKE_CURRENT_SOURCE_DIR}/full_stderr.py)
+  set_tests_properties(docs/full_stderr PROPERTIES TIMEOUT 600 LABELS "docs;timed;packages" RUN_SERIAL ON
+    ENVIRONMENT "CC=${CMAKE_C_COMPILER};CXX=${CMAKE_CXX_COMPILER}")
   add_test(NAME docs/frameworks COMMAND ${pytest} ${CMAKE_CURRENT_SOURCE_DIR}/frameworks.py)
   set_tests_properties(docs/frameworks PROPERTIES TIMEOUT 1200 LABELS "docs;packages")
   set_tests_properties(docs/handover docs/frameworks PROPERTIES RESOURCE_LOCK frameworks) # both install into one folder
