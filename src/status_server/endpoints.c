@@ -195,14 +195,16 @@ static void answer_root(struct status_server *p, struct httpd_connection *c, con
     reply_json(c, 200, json_pack("{s:s?}", "name", leader));
 }
 
-/* Sets the timer for the next tick, as long as there are readers or waiters. */
-static void schedule(struct status_server *p)
+/* Returns a timer that repeats until the caller frees it, or NULL if there is no memory. Each client that waits has its own timer, so that
+ * no other client can postpone it. */
+static struct event *start_timer(struct status_server *p, int seconds, event_callback_fn callback, void *user)
 {
-    struct timeval after = { .tv_sec = p->waiters ? 1 : STATUS_SERVER_KEEPALIVE_S };
-    if (p->readers || p->waiters)
-        event_add(p->on_tick, &after);
-    else
-        event_del(p->on_tick);
+    struct event *timer = event_new(p->base, -1, EV_PERSIST, callback, user);
+    if (timer && event_add(timer, &(struct timeval){ .tv_sec = seconds }) != 0) {
+        event_free(timer);
+        return NULL;
+    }
+    return timer;
 }
 
 /* ---- /livez, /readyz ---- */
@@ -211,49 +213,68 @@ static void forget_waiter(void *user)
 {
     struct status_server_waiter *w = user;
     LIST_DROP(w->status_server->waiters, w);
+    event_free(w->timeout);
     free(w);
+}
+
+/* True if the election's loop has run since the request arrived. */
+static bool has_loop_turned(const struct status_server_waiter *w)
+{
+    struct status_server *p = w->status_server;
+    pthread_mutex_lock(&p->lock);
+    bool has_turned = w->question <= p->turned;
+    pthread_mutex_unlock(&p->lock);
+    return has_turned;
+}
+
+/* Frees `w`. */
+static void answer_waiter(struct status_server_waiter *w, bool alive)
+{
+    struct httpd_connection *c = w->connection;
+    httpd_expect(c, NULL, NULL, NULL);
+    forget_waiter(w);
+    char liveness_error[MESSAGE_MAX], line[MESSAGE_MAX + 1];
+    if (alive && liveness_error_get(liveness_error)) {
+        snprintf(line, sizeof line, "%s\n", liveness_error);
+        reply_text(c, 503, line);
+    } else if (alive) {
+        reply_text(c, 200, "ok\n");
+    } else {
+        reply_text(c, 503, "the election has not responded for 5 seconds\n");
+    }
+}
+
+static void on_waiter_timeout(evutil_socket_t fd, short what, void *waiter)
+{
+    (void)fd;
+    (void)what;
+    answer_waiter(waiter, has_loop_turned(waiter));
 }
 
 static void answer_livez(struct status_server *p, struct httpd_connection *c, const char *query)
 {
     struct status_server_waiter *w = calloc(1, sizeof *w);
+    struct event *timeout = w ? start_timer(p, STATUS_SERVER_PATIENCE_S, on_waiter_timeout, w) : NULL;
     (void)query;
-    if (!w) {
+    if (!timeout) {
+        free(w);
         reply_text(c, 503, "out of memory\n");
         return;
     }
     pthread_mutex_lock(&p->lock);
-    *w = (struct status_server_waiter){ .status_server = p, .connection = c, .question = ++p->asked };
+    *w = (struct status_server_waiter){ .status_server = p, .connection = c, .question = ++p->asked, .timeout = timeout };
     pthread_mutex_unlock(&p->lock);
     LIST_ADD(p->waiters, w);
-    w->until_s = clock_ns(CLOCK_MONOTONIC) / NS_PER_S + STATUS_SERVER_PATIENCE_S;
     httpd_expect(c, forget_waiter, NULL, w);
     fd_wake(p->ask_fd);
-    schedule(p);
 }
 
 static void serve_waiters(struct status_server *p)
 {
-    pthread_mutex_lock(&p->lock);
-    uint64_t turned = p->turned;
-    pthread_mutex_unlock(&p->lock);
     for (struct status_server_waiter *w = p->waiters, *next; w; w = next) {
         next = w->next;
-        bool alive = w->question <= turned;
-        if (!alive && clock_ns(CLOCK_MONOTONIC) / NS_PER_S < w->until_s)
-            continue;
-        struct httpd_connection *c = w->connection;
-        httpd_expect(c, NULL, NULL, NULL);
-        forget_waiter(w);
-        char liveness_error[MESSAGE_MAX], line[MESSAGE_MAX + 1];
-        if (alive && liveness_error_get(liveness_error)) {
-            snprintf(line, sizeof line, "%s\n", liveness_error);
-            reply_text(c, 503, line);
-        } else if (alive) {
-            reply_text(c, 200, "ok\n");
-        } else {
-            reply_text(c, 503, "the election has not responded for 5 seconds\n");
-        }
+        if (has_loop_turned(w))
+            answer_waiter(w, true);
     }
 }
 
@@ -326,7 +347,17 @@ static void forget_reader(void *user)
     r->status_server->reader_count--;
     if (r->relies)
         grants_leave(r->status_server->grants, clock_ns(CLOCK_BOOTTIME));
+    event_free(r->heartbeat);
     free(r);
+}
+
+/* Proxies and clients end a stream that is silent for long. */
+static void on_heartbeat(evutil_socket_t fd, short what, void *connection)
+{
+    static const char comment[] = ":\n\n";
+    (void)fd;
+    (void)what;
+    httpd_chunk(connection, comment, sizeof comment - 1);
 }
 
 /* Sends the present leader of each group. `step_ns` is that of struct question. */
@@ -356,13 +387,15 @@ static void answer_events(struct status_server *p, struct httpd_connection *c, c
         return;
     }
     struct status_server_reader *r = calloc(1, sizeof *r);
-    if (!r) {
+    struct event *heartbeat = r ? start_timer(p, STATUS_SERVER_KEEPALIVE_S, on_heartbeat, c) : NULL;
+    if (!heartbeat) {
+        free(r);
         reply_text(c, 503, "out of memory\n");
         return;
     }
     pthread_mutex_lock(&p->lock);
     *r = (struct status_server_reader){
-        .status_server = p, .connection = c, .next_line = p->line_count, .relies = p->grants && step_ns != 0
+        .status_server = p, .connection = c, .heartbeat = heartbeat, .next_line = p->line_count, .relies = p->grants && step_ns != 0
     };
     pthread_mutex_unlock(&p->lock);
     LIST_ADD(p->readers, r);
@@ -372,7 +405,6 @@ static void answer_events(struct status_server *p, struct httpd_connection *c, c
     httpd_expect(c, forget_reader, NULL, r);
     httpd_stream(c, EVENTS_TYPE);
     send_present(p, c, step_ns);
-    schedule(p);
 }
 
 /* Sends the events that a reader has not received. Returns false if it is too far behind. Call it with the lock held. */
@@ -408,19 +440,6 @@ void status_server_serve(struct status_server *p)
 {
     serve_waiters(p);
     serve_readers(p);
-    schedule(p);
-}
-
-void status_server_on_tick(evutil_socket_t fd, short what, void *user)
-{
-    static const char comment[] = ":\n\n";
-    struct status_server *p = user;
-    (void)fd;
-    (void)what;
-    serve_waiters(p);
-    for (struct status_server_reader *r = p->readers; r; r = r->next)
-        httpd_chunk(r->connection, comment, sizeof comment - 1);
-    schedule(p);
 }
 
 /* ---- paths ---- */

@@ -20,6 +20,7 @@ struct status_server_line {
 struct status_server_reader {
     struct status_server *status_server;
     struct httpd_connection *connection;
+    struct event *heartbeat;
     uint64_t next_line; /* number of the line to send next */
     bool relies;        /* it may work as long as it hears of no end */
     struct status_server_reader *next, *previous;
@@ -30,7 +31,7 @@ struct status_server_waiter {
     struct status_server *status_server;
     struct httpd_connection *connection;
     uint64_t question;
-    int64_t until_s; /* the answer is 503 after this time; CLOCK_MONOTONIC */
+    struct event *timeout; /* the answer is 503 when this timer expires */
     struct status_server_waiter *next, *previous;
 };
 
@@ -40,7 +41,7 @@ struct status_server {
     pthread_t thread;
     struct event_base *base;
     struct httpd *httpd;
-    struct event *on_wake, *on_tick;
+    struct event *on_wake;
     struct status_server_reader *readers;
     size_t reader_count, readers_max;
     struct status_server_waiter *waiters;
@@ -67,8 +68,5 @@ void probe_answer(void *user, struct httpd_connection *c, const struct httpd_req
 
 /* Called on the thread after a wake-up. Sends new events to readers, and answers to clients that wait for /livez. */
 void status_server_serve(struct status_server *p);
-
-/* Callback of the timer p->on_tick, which runs as long as there are readers or waiters. */
-void status_server_on_tick(evutil_socket_t fd, short what, void *user);
 
 #endif

@@ -98,8 +98,7 @@ static void set_up_loop(struct status_server *p, int listening)
     p->base = event_base_new();
     BUG_UNLESS(p->base);
     p->on_wake = event_new(p->base, p->wake_fd, EV_READ | EV_PERSIST, on_wake, p);
-    p->on_tick = event_new(p->base, -1, 0, status_server_on_tick, p);
-    BUG_UNLESS(p->on_wake && p->on_tick && event_add(p->on_wake, NULL) == 0);
+    BUG_UNLESS(p->on_wake && event_add(p->on_wake, NULL) == 0);
 
     size_t connections = connection_limit(), half = connections / 2; /* readers stay, and must leave room for probes */
     p->readers_max = half < STATUS_SERVER_READERS_MAX ? half : STATUS_SERVER_READERS_MAX;
@@ -114,7 +113,6 @@ static void take_down(struct status_server *p)
     httpd_close(p->httpd);
     BUG_UNLESS(!p->readers && !p->waiters);
     event_free(p->on_wake);
-    event_free(p->on_tick);
     httpd_free_base(p->base);
     for (size_t i = 0; i < STATUS_SERVER_LINES_MAX; i++)
         free(p->lines[i].text);

@@ -6,6 +6,7 @@ import json
 import os
 import pathlib
 import re
+import select
 import signal
 import socket
 import subprocess
@@ -53,6 +54,23 @@ class Http(World):
     def leads(self, port):
         answer = get(port, "/leader")
         return answer is not None and answer[0] == 200
+
+    def test_other_clients_do_not_postpone_the_heartbeat(self):
+        _, port = self.served("sidecar", "g")
+        request, stream = b"GET /events?for=0 HTTP/1.0\r\n\r\n", bytearray()
+
+        def has_two_heartbeats():
+            get(port, "/livez")
+            with socket.create_connection(("127.0.0.1", port)) as other:
+                other.sendall(request)
+                other.recv(1)
+            if select.select([reader], [], [], 0)[0]:
+                stream.extend(reader.recv(65536))
+            return stream.split(b"\n\n").count(b":") >= 2
+
+        with socket.create_connection(("127.0.0.1", port)) as reader:
+            reader.sendall(request)
+            wait_for(has_two_heartbeats, lambda: f"two heartbeats in {stream}", timeout_s=90, every_s=0.3)
 
     def test_leader_moves_and_probes_tell(self):
         one, first = self.served("run", "g", "--identity", "a", rest=("--", "sleep", "1000"))

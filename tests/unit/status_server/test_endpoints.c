@@ -183,6 +183,17 @@ static void only_get_and_head(void **state)
     script_close(w);
 }
 
+/* Until `fd` has data, sends a probe and connects a new reader ten times a second. */
+static void disturb_until_readable(int fd)
+{
+    enum { EVERY_MS = 100 };
+    for (int ms = 0; poll(&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, EVERY_MS) == 0; ms += EVERY_MS) {
+        assert_true(ms < PATIENCE_MS);
+        close(connect_and_send("GET /livez HTTP/1.1\r\nHost: h\r\n\r\n"));
+        close(connect_and_send("GET /events HTTP/1.1\r\nHost: h\r\n\r\n"));
+    }
+}
+
 static void a_loop_that_does_not_turn_is_not_alive(void **state)
 {
     (void)state;
@@ -191,6 +202,13 @@ static void a_loop_that_does_not_turn_is_not_alive(void **state)
     struct status_server *p = serve(g);
     get(NULL, "/livez");
     is("HTTP/1.1 503", "has not responded");
+
+    int fd = connect_and_send("GET /livez HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n");
+    disturb_until_readable(fd);
+    receive(fd, NULL, NULL);
+    close(fd);
+    is("HTTP/1.1 503", "has not responded");
+
     get(p, "/livez");
     is("HTTP/1.1 200", "ok");
     status_server_close(p);
