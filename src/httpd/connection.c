@@ -81,6 +81,14 @@ void httpd_expect(struct httpd_connection *c, httpd_closed *closed, httpd_draine
     c->user = user;
 }
 
+void httpd_linger(struct httpd_connection *c)
+{
+    bool is_sent = httpd_backlog(c) == 0;
+    httpd_set_timeouts(c, is_sent ? LINGER_S : 0);
+    if (is_sent)
+        (void)shutdown(bufferevent_getfd(c->stream), SHUT_WR);
+}
+
 /* The answer is written. Prepares for the next request, or ends the connection. */
 static void finish(struct httpd_connection *c)
 {
@@ -90,9 +98,7 @@ static void finish(struct httpd_connection *c)
     forget_request(c);
     if (!c->keep_alive || (c->peer_done && unread == 0)) {
         c->state = LINGERING;
-        httpd_set_timeouts(c, LINGER_S);
-        if (evbuffer_get_length(bufferevent_get_output(c->stream)) == 0)
-            (void)shutdown(bufferevent_getfd(c->stream), SHUT_WR);
+        httpd_linger(c);
         return;
     }
     c->state = READING_HEAD;

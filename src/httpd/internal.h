@@ -68,6 +68,8 @@ bool httpd_is_reading(const struct httpd_connection *c);
 
 /* Ends the connection if there is no input for `read_s` seconds; 0: no limit. */
 void httpd_set_timeouts(struct httpd_connection *c, int read_s);
+/* If the last answer has been sent, closes our side, and gives the client a short time to close its own. Otherwise call it again then. */
+void httpd_linger(struct httpd_connection *c);
 /* Frees the connection. Do not call it while c->in_handler is set. */
 void httpd_release(struct httpd_connection *c);
 /* Ends a connection: calls its closed callback, and frees it now, or when the handler has returned. */

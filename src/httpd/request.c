@@ -267,16 +267,30 @@ static void bound_request(struct httpd_connection *c)
     }
 }
 
-/* Returns false if the connection was freed. */
+static bool is_input_full(const struct httpd_connection *c)
+{
+    return evbuffer_get_length(bufferevent_get_input(c->stream)) >= INPUT_BYTES_MAX;
+}
+
+/* Returns false if the connection was freed.
+ *
+ * While the input is full and reading is enabled, libevent calls on_read() again and again. So a connection with a full input has reading
+ * disabled between two calls of this function. */
 static bool advance(struct httpd_connection *c)
 {
     if (c->in_handler || c->http->frozen)
         return true;
     c->in_handler = true;
+    if (is_input_full(c))
+        bufferevent_enable(c->stream, EV_READ); /* takes effect when a step makes room */
+
     while (!c->doomed && !c->http->frozen && may_go_on(c) && step(c))
         c->began = httpd_is_reading(c) ? c->began : (struct timeval){ 0 };
     if (!c->doomed)
         bound_request(c);
+
+    if (is_input_full(c))
+        bufferevent_disable(c->stream, EV_READ);
     c->in_handler = false;
     if (!c->doomed)
         return true;
@@ -304,7 +318,7 @@ static void on_write(struct bufferevent *stream, void *user)
 {
     struct httpd_connection *c = user;
     if (c->state == LINGERING) {
-        (void)shutdown(bufferevent_getfd(stream), SHUT_WR);
+        httpd_linger(c);
         if (c->peer_done)
             httpd_drop(c);
         return;

@@ -12,6 +12,7 @@
 
 #include <errno.h>
 #include <netinet/in.h>
+#include <signal.h>
 #include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
@@ -280,6 +281,131 @@ static void a_server_that_closes_before_the_next_request_frees_its_buffers(void 
     assert_int_equal(libevent_blocks, blocks_before);
 }
 
+/* ---- clients that stall ---- */
+
+enum { PADDED_BYTES = 1024, PIPELINED = 400 }; /* more answers than the kernel buffers, and then more requests than the input holds */
+
+/* Sends the rest of PIPELINED requests, as far as the socket takes them. The last one closes the connection. */
+static void send_pipelined(int fd, size_t *sent)
+{
+    while (*sent < (size_t)PIPELINED * PADDED_BYTES) {
+        char request[PADDED_BYTES + 1];
+        bool is_last = *sent / PADDED_BYTES == PIPELINED - 1;
+        snprintf(request, sizeof request, "%-*s\r\n\r\n", PADDED_BYTES - 4,
+                 is_last ? "GET / HTTP/1.1\r\nConnection: close\r\nPadding:" : "GET / HTTP/1.1\r\nPadding:");
+        ssize_t size = send(fd, request + *sent % PADDED_BYTES, PADDED_BYTES - *sent % PADDED_BYTES, MSG_NOSIGNAL | MSG_DONTWAIT);
+        if (size <= 0)
+            return;
+        *sent += (size_t)size;
+    }
+}
+
+/* A server that does not rest has another callback to run after each turn, so its loop never returns. Then the alarm ends the test. */
+static void assert_rests(void)
+{
+    alarm(PATIENCE_S);
+    settle();
+    alarm(0);
+    assert_int_equal(event_base_get_num_events(server.base, EVENT_BASE_COUNT_ACTIVE), 0);
+}
+
+static size_t fill_input(int fd)
+{
+    size_t sent = 0;
+    for (int i = 0; i < 4; i++) {
+        send_pipelined(fd, &sent);
+        assert_rests();
+    }
+    assert_true(sent > (server.requests + 2) * PADDED_BYTES + HTTPD_HEAD_BYTES_MAX);
+    return sent;
+}
+
+static void assert_all_are_answered(int fd, size_t sent)
+{
+    char start[256];
+    size_t total = 0, got;
+    do {
+        send_pipelined(fd, &sent);
+        got = receive(fd, ANSWER_BYTES, start);
+        total += got;
+    } while (got == ANSWER_BYTES);
+    assert_true(total > (size_t)PIPELINED * ANSWER_BYTES);
+    close(fd);
+}
+
+static int connect_and_wait(void)
+{
+    int fd = connect_client();
+    say(fd, "GET /wait HTTP/1.1\r\n\r\n");
+    assert_non_null(server.held);
+    return fd;
+}
+
+static void a_full_input_rests_behind_unread_answers(void **state)
+{
+    (void)state;
+    int fd = connect_client();
+    assert_all_are_answered(fd, fill_input(fd));
+}
+
+static void a_full_input_rests_behind_a_held_request(void **state)
+{
+    (void)state;
+    int fd = connect_and_wait();
+    size_t sent = fill_input(fd);
+    httpd_freeze(server.http, true);
+    assert_rests();
+    httpd_freeze(server.http, false);
+    assert_rests();
+
+    httpd_reply(server.held, 200, "text/plain", NULL, "ok", 2);
+    assert_all_are_answered(fd, sent);
+}
+
+static void a_full_input_rests_behind_a_stream(void **state)
+{
+    (void)state;
+    int fd = connect_and_wait();
+    httpd_stream(server.held, "text/plain");
+    size_t sent = fill_input(fd);
+    httpd_stream_end(server.held);
+    assert_all_are_answered(fd, sent);
+}
+
+static void a_stream_ends_if_its_client_has_left_a_full_input(void **state)
+{
+    (void)state;
+    int fd = connect_and_wait();
+    httpd_stream(server.held, "text/plain");
+    fill_input(fd);
+    close(fd);
+    assert_rests();
+
+    for (int64_t end = now_ms() + PATIENCE_S * 1000; httpd_connection_count(server.http) > 0; assert_rests()) {
+        assert_true(now_ms() < end);
+        httpd_chunk(server.held, ":", 1);
+    }
+}
+
+static void the_last_answer_waits_for_a_client_that_pauses(void **state)
+{
+    enum { LARGE_BYTES = 16 * 1024 * 1024, PAUSE_MS = 2500 };
+    static char large[LARGE_BYTES];
+    char start[256];
+    (void)state;
+    int fd = connect_client();
+    say(fd, "GET /wait HTTP/1.1\r\nConnection: close\r\n\r\n");
+    httpd_reply(server.held, 200, "text/plain", NULL, large, sizeof large);
+    for (int64_t end = now_ms() + PAUSE_MS; now_ms() < end;)
+        settle();
+    assert_true(receive(fd, SIZE_MAX, start) > LARGE_BYTES);
+
+    /* A client that never closes its side is still disconnected. */
+    for (int64_t end = now_ms() + PATIENCE_S * 1000; httpd_connection_count(server.http) > 0; settle())
+        assert_true(now_ms() < end);
+    close(fd);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -289,7 +415,13 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_client_is_owed_one_answer_at_a_time, open_server, close_server),
         cmocka_unit_test_setup_teardown(a_new_client_takes_the_place_that_matters_least, open_server, close_server),
         cmocka_unit_test(a_server_that_closes_before_the_next_request_frees_its_buffers),
+        cmocka_unit_test_setup_teardown(a_full_input_rests_behind_unread_answers, open_server, close_server),
+        cmocka_unit_test_setup_teardown(a_full_input_rests_behind_a_held_request, open_server, close_server),
+        cmocka_unit_test_setup_teardown(a_full_input_rests_behind_a_stream, open_server, close_server),
+        cmocka_unit_test_setup_teardown(a_stream_ends_if_its_client_has_left_a_full_input, open_server, close_server),
+        cmocka_unit_test_setup_teardown(the_last_answer_waits_for_a_client_that_pauses, open_server, close_server),
     };
+    signal(SIGPIPE, SIG_IGN);
     event_set_mem_functions(counted_malloc, counted_realloc, counted_free);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
