@@ -14,6 +14,7 @@ from e2e.cli_world import KEYS, LEASEHOLD, LONG_FOR_RESIGN, Workers, kubeconfig_
 from support.process import wait_for
 
 DATED = re.compile(r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z leasehold( run)?: (g: )?(.*)$")
+WRITES, HUNG_WRITES = ["create", "update"], "the API server answers reads, but no writes in time"
 
 
 def sentences(log: str) -> list[str]:
@@ -99,6 +100,60 @@ class Log(Workers):
         self.said(log, "the API server is reachable again after ")
         self.said(log, "started the worker", 2)
         self.assertEqual(len(log()), 6, log())
+
+    def await_faults(self, count: int) -> None:
+        """Waits until the first rule has acted on so many further requests."""
+        def hits() -> int:
+            return int(self.request("GET", "/leasehold/faults")["rules"][0]["hits"])
+
+        wanted = hits() + count
+        wait_for(lambda: hits() >= wanted, f"{count} faults", every_s=0.1)
+
+    def assert_warns_once_of_hung_writes(self, *flags: str) -> None:
+        self.fault(action="hang", verb=WRITES)
+        _, log = self.start(*flags)
+        self.said(log, HUNG_WRITES)
+        self.await_faults(3)
+        self.request("DELETE", "/leasehold/faults")
+        self.said(log, "started the worker")
+        self.assertEqual(sum(HUNG_WRITES in line for line in log()), 1, log())
+
+    @pytest.mark.timed
+    def test_hung_writes_are_one_line(self) -> None:
+        self.assert_warns_once_of_hung_writes()
+
+    @pytest.mark.timed
+    def test_hung_writes_are_one_line_in_a_verbose_log(self) -> None:
+        self.assert_warns_once_of_hung_writes("-v", "--events", os.devnull)
+
+    @pytest.mark.timed
+    def test_hung_writes_of_slots_are_one_line(self) -> None:
+        self.assert_warns_once_of_hung_writes("--slots=3")
+
+    @pytest.mark.timed
+    def test_writes_that_hang_after_an_error(self) -> None:
+        self.fault(action="refuse", code=500, verb=WRITES)
+        _, log = self.start()
+        self.await_faults(6)
+        self.assertNotIn(HUNG_WRITES, str(log()))
+        self.fault(action="hang", verb=WRITES)
+        self.request("DELETE", f"/leasehold/faults/{self.request('GET', '/leasehold/faults')['rules'][0]['id']}")
+        self.said(log, HUNG_WRITES)
+
+    def assert_no_hung_writes(self, **fault: object) -> None:
+        self.fault(verb=WRITES, **fault)
+        _, log = self.start()
+        self.said(log, "started the worker")
+        self.await_faults(6)
+        self.assertNotIn(HUNG_WRITES, str(log()))
+
+    @pytest.mark.timed
+    def test_slow_writes_do_not_hang(self) -> None:
+        self.assert_no_hung_writes(action="delay", ms=700)
+
+    @pytest.mark.timed
+    def test_writes_that_succeed_without_an_answer_do_not_hang(self) -> None:
+        self.assert_no_hung_writes(action="drop_answer")
 
     def assert_is_no_outage(self, cause: str, *flags: str) -> None:
         """TLS fails before it sends anything, so an open port will do as the server."""

@@ -160,6 +160,11 @@ class Troubleshooting(Shop):
         self.request("DELETE", "/leasehold/faults")
         self.shows("late", leader.text)
 
+    def test_only_writes_hang(self) -> None:
+        leader = self.leader()
+        self.fault(action="delay", ms=10000, verb=["create", "update"])  # the default timeout of a webhook
+        self.shows("hung-writes", leader.text)
+
     def test_another_client_takes_the_lease(self) -> None:
         leader = self.leader()
         self.request("PATCH", f"{LEASES}/reports", {"spec": {"holderIdentity": "report-operator-0"}}, "application/merge-patch+json")

@@ -69,6 +69,23 @@ void run_log_leader(struct run_log *log, leasehold_group *const *groups, size_t 
     events_log_event(&log_event, leader);
 }
 
+static void log_hung_writes(struct run_log *log, struct hung_writes *h, const leasehold_group *g, const struct leasehold_statistics *s)
+{
+    static const char warning[] = "the API server answers reads, but no writes in time: check its admission webhooks and its load";
+    struct leasehold_record record = { .size = sizeof record };
+    (void)leasehold_group_record(g, &record);
+    struct hung_writes_sample sample = { .answered_reads = s->reads,
+                                         .answered_writes = s->writes + s->conflicts,
+                                         .unanswered_writes = s->unknown_writes,
+                                         .renewed_us = record.renewed_us };
+
+    /* The statistics also count a write that was answered with 5xx as unknown. That has its own warning. */
+    if (!hung_writes_step(h, sample) || log->refuses)
+        return;
+    if (repeats_allow(&log->repeats, warning, now_ns())) /* also with -v */
+        cli_log(NULL, "%s", warning);
+}
+
 void run_log_server(struct run_log *log, leasehold_group *const *groups, size_t count)
 {
     uint64_t answers = 0, failures = 0;
@@ -79,6 +96,7 @@ void run_log_server(struct run_log *log, leasehold_group *const *groups, size_t 
             continue;
         answers += s.reads + s.writes + s.conflicts;
         failures += s.failed_reads + s.unknown_writes + s.refused_writes;
+        log_hung_writes(log, &log->hung_writes[i], groups[i], &s);
     }
 
     /* A server that refuses requests can be reached. Its refusal has already been logged as a warning. */

@@ -8,6 +8,7 @@
 
 #include "cli/run/config.h"
 #include "cli/daemon/events.h"
+#include "cli/run/hung_writes.h"
 #include "cli/run/once_every.h"
 #include "cli/run/outage.h"
 #include "cli/output/repeats.h"
@@ -16,6 +17,7 @@
 struct run_log {
     int level; /* level of log lines; above WARNING the user has given -v */
     struct outage outage;
+    struct hung_writes hung_writes[RUN_GROUPS_MAX]; /* of config->groups, in the same order */
     struct repeats repeats;
     uint64_t answers, failures; /* number of requests at the last count */
     char no_answer[MESSAGE_MAX];
@@ -31,7 +33,8 @@ void run_log_line(void *user, int level, const char *line);
 void run_log_request(void *user, const char *group, const struct transport_answer *answer, const char *message);
 /* Logs who leads, if that is another candidate. With several groups, logs once that others lead all of them. */
 void run_log_leader(struct run_log *log, leasehold_group *const *groups, size_t count);
-/* Logs when the server stops answering, and when it answers again. It learns that from the statistics of the groups. */
+/* Logs when the server stops answering, when it answers again, and if it answers only reads. It learns that from the statistics of the
+ * groups. */
 void run_log_server(struct run_log *log, leasehold_group *const *groups, size_t count);
 
 struct run {
