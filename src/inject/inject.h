@@ -77,6 +77,7 @@ struct inject {
     json_t *workload, *pod, *container; /* borrowed from the documents; `pod` is the spec of the template */
     json_t *original;                   /* a copy of the workload, which stays as it is */
     const char *name;                   /* of the workload */
+    json_t *role, *binding;             /* those that inject_render() gives the Pods; borrowed */
 
     /* The rest is private. */
     const struct inject_request *request;

@@ -180,10 +180,11 @@ void inject_grant_rights(struct inject *j, const struct inject_needs *needs)
     if (!j->was_wrapped)
         provide_token(j, account);
 
-    tree_set(own_object(j, RBAC "/v1", "Role", name), "rules", make_rules(j, needs));
-    json_t *binding = own_object(j, RBAC "/v1", "RoleBinding", name);
-    inject_bind(binding, name, account);
-    bind_running_pods(j, binding, name, account);
+    j->role = own_object(j, RBAC "/v1", "Role", name);
+    tree_set(j->role, "rules", make_rules(j, needs));
+    j->binding = own_object(j, RBAC "/v1", "RoleBinding", name);
+    inject_bind(j->binding, name, account);
+    bind_running_pods(j, j->binding, name, account);
     if (inject_find_nearby(j, "ServiceAccount", name)) /* also that of an earlier pass */
         own_object(j, "v1", "ServiceAccount", name);
     inject_keep_rights(j, name, account);

@@ -14,7 +14,7 @@ WAIT = f"after `kubectl {OPTIONS} rollout status deployment/web`"
 def here(tmp_path):
     with open_namespace(tmp_path) as namespace:
         yield namespace
-        assert {request.method for request in namespace.server.requests if not request.is_review()} <= {"GET"}, "inject has written"
+        assert {request.method for request in namespace.server.requests if not request.is_review() and not request.is_dry_run} <= {"GET"}, "inject has written"
 
 
 # ---- the steps ----
@@ -89,7 +89,7 @@ def test_the_output_has_the_uids_but_no_namespace(here):
 def test_it_reads_only_what_the_step_depends_on(here):
     here.run(WEB)
     step(here, [WEB, SERVICE, CLAIM], GOAL)
-    assert [(one.resource, one.name) for one in here.server.requests if not one.is_review()] == [
+    assert [(one.resource, one.name) for one in here.server.requests if not one.is_review() and not one.is_dry_run] == [
         ("deployments", "web"), ("pods", ""), ("services", ""), ("serviceaccounts", "web-leasehold"), ("services", "web"), ("roles", "web-leasehold")]
 
 

@@ -371,7 +371,7 @@ def test_a_policy_that_denies_dry_runs_is_no_obstacle(here):
     for resource in NO_RBAC:
         here.server.reject(403, "POST", resource)
     assert_quiet_first_step(here)
-    assert all(one.method == "GET" or one.is_review() for one in here.server.requests)
+    assert all(one.method == "GET" or one.is_review() or one.is_dry_run for one in here.server.requests)
 
 
 @pytest.mark.parametrize("kinds", [("Role", "RoleBinding"), ("RoleBinding",)])
@@ -388,6 +388,88 @@ def test_a_new_or_converted_workload_needs_no_review(here):
     here.run_converted(WEB)
     assert warnings(step(here, [WEB], GOAL)[1]) == []
     assert questions(here) == []
+
+
+# ---- an account that may create Roles, but lacks a permission that ours grants; tests/interop/update_blocks.py has the real server ----
+
+PIPELINE = "system:serviceaccount:shop:pipeline"
+GROUPS = [*(f"department-with-a-long-name-{number}" for number in range(30)), 'a "b"] \\', "Prüfer"]
+LACKS = "the Role web-leasehold grants permissions that RBAC does not give you (create, get, update on leases; patch on pods)"
+ESCALATION = (f'roles.rbac.authorization.k8s.io "web-leasehold" is forbidden: user "{PIPELINE}" '
+              f'(groups=["bell\\a" {" ".join(json.dumps(group, ensure_ascii=False) for group in GROUPS)}]) '
+              "is attempting to grant RBAC permissions not currently held:\n"
+              '{APIGroups:["coordination.k8s.io"], Resources:["leases"], Verbs:["create"]}\n'
+              '{APIGroups:["coordination.k8s.io"], Resources:["leases"], ResourceNames:["web"], Verbs:["get" "update"]}\n'
+              '{APIGroups:["coordination.k8s.io"], Resources:["leases"], ResourceNames:["web-1"], Verbs:["get" "update"]}\n'
+              '{APIGroups:[""], Resources:["pods"], Verbs:["patch"]}')
+
+
+@pytest.fixture
+def escalating(here):
+    here.run(WEB)
+    here.server.reject(403, "POST", "roles", message=ESCALATION)
+    return here
+
+
+def binding_of(subject, kind="RoleBinding"):
+    return {"apiVersion": "rbac.authorization.k8s.io/v1", "kind": kind, "metadata": {"name": "deployers"},
+            "roleRef": {"kind": "ClusterRole", "name": "admin"}, "subjects": [{"kind": "User", "name": "other"}, subject]}
+
+
+def test_the_first_step_is_refused_if_the_user_may_not_grant(escalating):
+    assert refusal(escalating, [WEB], GOAL) == (f"leasehold inject: {LACKS}, so you may not create it, and without it no new Pod can lead: "
+                                                "take this step with an account that has these permissions (docs/inject.md#in-a-pipeline)\n")
+
+
+def test_a_user_who_may_neither_grant_nor_patch_gets_a_warning(escalating):
+    escalating.server.reviews = {"deployments": DENIED}
+    output, said = step(escalating, [WEB], GOAL)
+    assert without_uids(output) == escalating.offline([WEB])
+    assert [warning.startswith(LACKS) for warning in warnings(said)] == [True]
+
+
+@pytest.mark.parametrize("kind", ["RoleBinding", "ClusterRoleBinding"])
+@pytest.mark.parametrize("subject", [{"kind": "User", "name": PIPELINE}, {"kind": "ServiceAccount", "name": "pipeline"},
+                                     {"kind": "ServiceAccount", "name": "pipeline", "namespace": "shop"},
+                                     *({"kind": "Group", "name": name} for name in GROUPS[-3:])])
+def test_an_input_that_binds_the_user_gets_a_warning(escalating, subject, kind):
+    (warning,) = warnings(step(escalating, [binding_of(subject, kind), WEB], GOAL)[1])
+    assert warning.startswith(LACKS) and f"the {kind} deployers" in warning
+
+
+@pytest.mark.parametrize("subject", [{"kind": "User", "name": GROUPS[0]}, {"kind": "Group", "name": PIPELINE}, {"kind": "Group", "name": "leases"},
+                                     {"kind": "Group", "name": "department"}, {"kind": "ServiceAccount", "name": "pipeline", "namespace": "ci"}, {}])
+def test_a_binding_of_others_is_no_excuse(escalating, subject):
+    assert LACKS in refusal(escalating, [binding_of(subject), WEB], GOAL)
+
+
+def test_our_own_binding_is_no_excuse(escalating):
+    original = [workload(pod={"serviceAccountName": "pipeline"})]
+    for objects in original, escalating.offline(original):
+        assert LACKS in refusal(escalating, objects, GOAL)
+
+
+@pytest.mark.parametrize(("status", "message"), [
+    *(pytest.param(status, ESCALATION, id=str(status)) for status in (400, 405, 409, 422, 500)),
+    pytest.param(403, f'admission webhook "policy" denied the request: {ESCALATION}', id="webhook"),
+    *(pytest.param(403, ESCALATION.partition(end)[0], id=f"cut at {end}") for end in ("roles", "shop", "(groups", "-29", "attempting")),
+])
+def test_another_result_of_the_dry_run_is_no_obstacle(here, status, message):
+    here.run(WEB)
+    here.server.reject(status, "POST", "roles", message=message)
+    assert_quiet_first_step(here)
+
+
+def test_the_dry_run_has_the_role_of_the_first_step(here):
+    """That of the second step may not create the Lease."""
+    here.run(WEB)
+    output, _ = step(here, [WEB], GOAL, "--outlive=1h")
+    assert [one.body for one in here.server.requests if one.is_dry_run] == [one for one in output if one["kind"] == "Role"]
+
+
+def test_a_role_that_exists_needs_no_dry_run(escalating):
+    escalating.server.add(*(one for one in escalating.offline([WEB]) if one["kind"] == "Role"))
+    assert_quiet_first_step(escalating)
 
 
 # ---- a pipeline in a Pod ----

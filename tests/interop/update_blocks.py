@@ -178,9 +178,52 @@ def test_a_developer_who_may_create_only_this_role_converts_on_the_server_side(k
     assert reader.is_converted()
 
 
-def test_a_developer_needs_each_permission_that_the_role_grants(kubelet: Kubelet) -> None:
-    """The guide warns of this, since `inject` does not check it."""
+GROUPS = [f"department-with-a-long-name-{number}" for number in range(30)]
+LACKS = "the Role reports-leasehold grants permissions that RBAC does not give you (watch, update, create on leases)"
+
+
+def join_groups(reader: Reader) -> None:
+    """Logs in with a certificate that has the pipeline's name, and many groups. The server lists them before its reason."""
+    name = f"member-{reader.namespace}"
+    subject = "".join(f"/O={group}" for group in GROUPS) + f"/CN=system:serviceaccount:{reader.namespace}:pipeline"
+    reader.server.certificate(name, subject, "extendedKeyUsage=clientAuth")
+    path = reader.server.folder / name
+    reader.must(reader.type(f"kubectl config set-credentials admin --token= --client-certificate={path}.crt --client-key={path}.key"))
+    assert GROUPS[-1] in reader.must(reader.kubectl("auth whoami")).stdout
+
+
+@pytest.mark.parametrize("has_groups", [False, True], ids=["token", "30 groups"])
+def test_a_developer_who_may_not_grant_leases_keeps_the_worker(kubelet: Kubelet, has_groups: bool) -> None:
     reader = developer(kubelet, ["leases"])
+    if has_groups:
+        join_groups(reader)
+    reader.assert_stops(reader.block(*CONVERSION), LACKS)
+
+
+def test_the_dry_run_creates_no_role(kubelet: Kubelet) -> None:
+    reader = developer(kubelet, [])
+    assert "grants permissions" not in reader.must(reader.type(FIRST_STEP)).stderr
+    assert "NotFound" in reader.kubectl("get role reports-leasehold").stderr
+
+
+@pytest.mark.parametrize("subject", [{"kind": "ServiceAccount", "name": "pipeline"}, {"kind": "Group", "name": GROUPS[-1]}], ids=["account", "group"])
+def test_an_input_can_grant_the_permissions_first(kubelet: Kubelet, subject: Any) -> None:
+    reader = developer(kubelet, ["leases"], {"apiGroups": [RBAC], "resources": ["clusterroles"], "verbs": ["bind"]})
+    join_groups(reader)
+    binding = {"apiVersion": f"{RBAC}/v1", "kind": "RoleBinding", "metadata": {"name": "deployers"},
+               "roleRef": {"apiGroup": RBAC, "kind": "ClusterRole", "name": "cluster-admin"}, "subjects": [subject]}
+    reader.edit = lambda text: f"{json.dumps(binding)}\n---\n{text}"
+    done = reader.must(reader.type(FIRST_STEP))
+    assert f"warning: {LACKS}" in done.stderr
+
+    (reader.folder / "step.yaml").write_text(done.stdout)
+    wait_for(lambda: reader.kubectl("apply -f step.yaml --server-side=false").returncode == 0, reader.story, PATIENCE_S)  # RBAC reads a cache
+    assert reader.is_converted()
+
+
+def test_a_developer_who_may_escalate_but_not_bind_loses_the_worker(kubelet: Kubelet) -> None:
+    """The guide warns of this, since `inject` cannot try a binding whose Role is missing."""
+    reader = developer(kubelet, ["leases"], {"apiGroups": [RBAC], "resources": ["roles"], "verbs": ["escalate"]})
     assert "attempting to grant RBAC permissions not currently held" in reader.follow(*CONVERSION).stderr
     assert reader.is_converted()
 

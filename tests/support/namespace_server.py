@@ -39,6 +39,7 @@ class Rejection:
     method: str
     resource: str
     times: float
+    message: str
 
 
 def resource_of(kind: str) -> str:
@@ -81,8 +82,8 @@ class NamespaceServer(contextlib.AbstractContextManager["NamespaceServer"]):
             metadata = {**one["metadata"], "uid": f"uid-{next(self._uids)}"}
             self.objects[resource_of(one["kind"]), metadata["name"]] = json.loads(json.dumps({**one, "metadata": metadata}))
 
-    def reject(self, status: int, method: str, resource: str, times: float = float("inf")) -> None:
-        self._rejections.append(Rejection(status, method, resource, times))
+    def reject(self, status: int, method: str, resource: str, times: float = float("inf"), message: str = "rejected by the test") -> None:
+        self._rejections.append(Rejection(status, method, resource, times, message))
 
     def answer(self, method: str, target: str, body: bytes) -> Answer:
         url = urllib.parse.urlsplit(target)
@@ -93,7 +94,7 @@ class NamespaceServer(contextlib.AbstractContextManager["NamespaceServer"]):
         for rejection in self._rejections:
             if (rejection.method, rejection.resource) == (method, resource) and rejection.times > 0:
                 rejection.times -= 1
-                return failure(rejection.status, "rejected by the test")
+                return failure(rejection.status, rejection.message)
         if url.path == "/version":
             return 200, {"gitVersion": self.version}
         if url.path.endswith("/selfsubjectaccessreviews"):

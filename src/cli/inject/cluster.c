@@ -112,33 +112,39 @@ static json_t *read_answer(const struct api_answer *answer, bool is_log, struct 
     return NULL;
 }
 
-static json_t *exchange(const struct cluster_client *c, const char *method, const struct cluster_target *target, const char *page,
-                        json_t *body, struct cluster_answer *ret)
+/* Free *ret with api_answer_clear(). */
+static void send_request(const struct cluster_client *c, const char *method, const struct cluster_target *target, const char *page,
+                         json_t *body, struct api_answer *ret)
 {
     char path[REQUEST_PATH_MAX];
     if (!write_path(c, target, page, path)) {
-        *ret = (struct cluster_answer){ .message = "the path of the request is too long" };
-        return NULL;
+        *ret = (struct api_answer){ .message = "the path of the request is too long" };
+        return;
     }
 
     char *text = body ? write_yaml(body) : NULL;
     if (body && !text) { /* without its body, a DELETE would lose its precondition */
-        *ret = (struct cluster_answer){ .message = "cannot write the body of the request" };
-        return NULL;
+        *ret = (struct api_answer){ .message = "cannot write the body of the request" };
+        return;
     }
 
-    struct api_answer answer;
     for (int tries = 1;; tries++) {
-        api_request(c->api, method, path, body ? "application/yaml" : NULL, text, c->timeout_ns, &answer);
-        if (answer.status != CLUSTER_BUSY || tries == BUSY_TRIES_MAX)
+        api_request(c->api, method, path, body ? "application/yaml" : NULL, text, c->timeout_ns, ret);
+        if (ret->status != CLUSTER_BUSY || tries == BUSY_TRIES_MAX)
             break;
-        api_answer_clear(&answer);
+        api_answer_clear(ret);
         poll(NULL, 0, BUSY_PAUSE_MS);
     }
+    free(text);
+}
 
+static json_t *exchange(const struct cluster_client *c, const char *method, const struct cluster_target *target, const char *page,
+                        json_t *body, struct cluster_answer *ret)
+{
+    struct api_answer answer;
+    send_request(c, method, target, page, body, &answer);
     json_t *value = read_answer(&answer, target->log_of != NULL, ret);
     api_answer_clear(&answer);
-    free(text);
     return value;
 }
 
@@ -146,6 +152,19 @@ json_t *cluster_request(const struct cluster_client *c, const char *method, stru
                         struct cluster_answer *ret)
 {
     return exchange(c, method, &target, NULL, body, ret);
+}
+
+json_t *cluster_try_to_create(const struct cluster_client *c, json_t *object)
+{
+    struct cluster_target target = cluster_target_of(object);
+    target.name = NULL;
+    target.is_dry_run = true;
+
+    struct api_answer answer;
+    send_request(c, "POST", &target, NULL, object, &answer);
+    json_t *denial = answer.status == CLUSTER_FORBIDDEN ? json_loads(answer.body, 0, NULL) : NULL;
+    api_answer_clear(&answer);
+    return denial;
 }
 
 json_t *cluster_list(const struct cluster_client *c, struct cluster_target target, struct cluster_answer *ret)

@@ -53,6 +53,10 @@ bool cluster_is_in_namespace(const struct cluster_client *c, json_t *object);
 json_t *cluster_request(const struct cluster_client *c, const char *method, struct cluster_target target, json_t *body,
                         struct cluster_answer *ret);
 
+/* Creates the object as a dry run. If the server forbids that, returns its whole Status, which the caller frees. Returns NULL after any
+ * other result. */
+json_t *cluster_try_to_create(const struct cluster_client *c, json_t *object);
+
 /* Reads a collection page by page. Returns an array of its objects, each with apiVersion and kind, or NULL after a failure. */
 json_t *cluster_list(const struct cluster_client *c, struct cluster_target target, struct cluster_answer *ret);
 

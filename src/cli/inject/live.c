@@ -1,6 +1,7 @@
 #include "cli/inject/live.h"
 
 #include "base/bug.h"
+#include "cli/inject/escalation.h"
 #include "cli/inject/messages.h"
 #include "cli/output/log.h"
 #include "inject/running.h"
@@ -119,11 +120,12 @@ static bool report_denial(const struct cluster_client *c, const struct inject *i
 }
 
 /* kubectl goes on after it was denied the Role, and replaces the worker's Pod by one that can never lead. Returns false after printing an
- * error. */
-static bool check_role(const struct cluster_client *c, const struct step_facts *f)
+ * error. Sets *ret_creates if the step depends on a new Role, and the reviews allow the user to create it. */
+static bool check_role(const struct cluster_client *c, const struct step_facts *f, bool *ret_creates)
 {
     char name[MESSAGE_MAX];
     struct cluster_answer answer;
+    *ret_creates = false;
     if (!f->running.workload || running_is_wrapped(f->running.workload))
         return true;
 
@@ -139,7 +141,54 @@ static bool check_role(const struct cluster_client *c, const struct step_facts *
         return report_denial(c, f->input, "create the Role", name);
     if (!may_create(c, "rolebindings", name) && !find_rbac_object(c, "RoleBinding", name, &answer))
         return report_denial(c, f->input, "create the RoleBinding", name);
+    *ret_creates = true;
     return true;
+}
+
+/* Returns a binding of the input that may give the user the missing permissions before our Role is created, or NULL. */
+static json_t *find_other_binding(const struct cluster_client *c, const struct inject *step, const struct escalation *e)
+{
+    TREE_EACH (object, step->inputs)
+        if (object != step->binding && escalation_is_bound_by(e, object, c->namespace_))
+            return object;
+    return NULL;
+}
+
+/* Like report_denial(), but it also only warns if the input may grant the permissions. */
+static bool report_escalation(const struct cluster_client *c, const struct inject *step, const struct escalation *e)
+{
+    char missing[MESSAGE_MAX], remedy[MESSAGE_MAX];
+    json_t *binding = find_other_binding(c, step, e);
+    bool is_refused = !binding && may_patch(c, step);
+    if (binding)
+        snprintf(remedy, sizeof remedy, "make sure that the %s %s gives you these permissions first", tree_text(binding, "kind"),
+                 tree_text(binding, "metadata.name"));
+    else
+        snprintf(remedy, sizeof remedy, "%s with an account that has these permissions",
+                 is_refused ? "take this step" : "apply the output");
+
+    escalation_describe(e, missing, sizeof missing);
+    cli_log("inject",
+            "%sthe Role %s grants permissions that RBAC does not give you (%s), so you may not create it, and without it no new Pod can "
+            "lead: %s (docs/inject.md#in-a-pipeline)",
+            is_refused ? "" : "warning: ", tree_text(step->role, "metadata.name"), missing, remedy);
+    return !is_refused;
+}
+
+/* RBAC rejects a Role that grants more than its author has. No review shows that, since RBAC ignores the permissions that come from a
+ * cloud's authorizer. Any other denial of the dry run is no obstacle, see may_create(). Returns false after printing an error. */
+static bool check_grant(const struct cluster_client *c, const struct inject *step)
+{
+    struct escalation e;
+    json_t *denial = cluster_try_to_create(c, step->role);
+    bool escalates = escalation_read(tree_text(denial, "message"), tree_text(step->role, "metadata.name"), &e);
+    json_decref(denial);
+    if (!escalates)
+        return true;
+
+    bool may_go_on = report_escalation(c, step, &e);
+    escalation_free(&e);
+    return may_go_on;
 }
 
 /* ---- the output ---- */
@@ -179,7 +228,8 @@ static int print_step(const struct call *call, const struct cluster_client *c, c
         cli_log("inject", "%s: %s", step.cause, step.remedy);
         return EXIT_FAILED;
     }
-    if (!check_role(c, f))
+    bool creates_role;
+    if (!check_role(c, f, &creates_role))
         return EXIT_FAILED;
 
     /* If the input forbids the standbys, the user must learn that before the first step restarts the worker. So repeat
@@ -192,6 +242,11 @@ static int print_step(const struct call *call, const struct cluster_client *c, c
     request.updated = updated;
     conversion_make(call, &request, &made);
     BUG_UNLESS(made.code != EXIT_OK || !step.replicas || step.has_proof);
+    /* The Role of the second step can have other rules, so check that of this output. */
+    if (made.code == EXIT_OK && creates_role && !check_grant(c, &made.result)) {
+        conversion_free(&made);
+        return EXIT_FAILED;
+    }
     if (made.code == EXIT_OK) {
         announce(c, f, &step);
         warn(f, &step);
