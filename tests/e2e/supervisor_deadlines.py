@@ -316,24 +316,3 @@ def test_a_cleanup_follows_a_dead_keeper():
         run.lead()
         run.kill("keeper")
         run.wait("the cleanup", (run.folder / "cleaned").exists)
-
-
-# ---- when CMD has ended, and has left a process ----
-
-LEAVES_A_WORKER = ("sh", "-c", '"$@" & until [ -s stamps ]; do sleep 0.01; done', "sh", *STAMPER)
-
-
-@pytest.mark.parametrize("kind", [pytest.param((), id="service"), pytest.param(("once",), id="job")])
-@pytest.mark.parametrize(("words", "assert_dies", "lead"), [
-    pytest.param((), assert_dies_at, KEEPER_LEAD, id="keeper"),
-    pytest.param(ONLY_THE_TIMER, assert_dies_without_keeper_at, TIMER_LEAD, id="timer"),
-    pytest.param(ONLY_THE_WATCHDOG, assert_dies_without_keeper_at, TIMER_LEAD, id="watchdog"),
-])
-def test_what_cmd_has_left_is_killed_by(words, assert_dies, lead, kind):
-    with Puppet(*kind, *words, worker=LEAVES_A_WORKER) as run:
-        kill_at = run.now + 3 * S
-        run.start(kill_at)
-        run.hears("exited")
-        run.settle()
-        run.find_workers()
-        assert_dies(run, kill_at - lead)

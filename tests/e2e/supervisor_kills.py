@@ -1,4 +1,7 @@
-"""Each means to kill or freeze the work, with all others taken away: docs/internals/supervisor.md."""
+"""Each means to kill or freeze the work, with all others taken away: docs/internals/supervisor.md.
+
+supervisor_phases.py has the backstops that must work in each phase of a run.
+"""
 import contextlib
 import errno
 import os
@@ -8,8 +11,8 @@ import sys
 import time
 
 import pytest
-from e2e.puppet_world import MS, STAMPER, STOP_TIMEOUT, WAIT_S, WITH_CHILD, WITH_DAEMON, Puppet, S, needs_root, real_now
-from support.process import alone, is_alive, signal_all, stat_of, status_of, tree_of
+from e2e.puppet_world import STAMPER, STOP_TIMEOUT, WAIT_S, WITH_CHILD, WITH_DAEMON, Puppet, S, needs_root, real_now
+from support.process import alone, is_alive, signal_all, status_of, tree_of
 from support.seccomp import ERRNO, forbid
 
 NO_KERNEL = ("no-death-signal", "no-tether")
@@ -21,10 +24,6 @@ PATHS = {
     "lists": (("no-child-kill", "no-group-kill", "no-scan"), WITH_DAEMON),
     "scan": (("no-child-kill", "no-group-kill", "no-lists"), WITH_DAEMON),
 }
-
-
-def by_each(*names):
-    return pytest.mark.parametrize(("words", "worker"), [pytest.param(*PATHS[name], id=name) for name in names])
 
 
 def refusing(call, error=errno.EPERM):
@@ -51,14 +50,6 @@ def test_cmd_of_a_dead_keeper_is_not_executed():
         assert not run.stamps(), "the worker runs without a keeper"
 
 
-def test_the_tether_kills_the_group():
-    with Puppet("no-watchdog", "no-death-signal", worker=WITH_CHILD) as run:
-        run.lead()
-        run.hang("reaper")
-        run.kill("keeper")
-        run.await_death()
-
-
 def test_work_that_ptrace_has_frozen_dies_with_the_keeper():
     with Puppet("pause", "no-watchdog", *NO_KERNEL, worker=WITH_DAEMON) as run:
         run.lead()
@@ -77,18 +68,6 @@ def test_cmd_gains_no_privileges():
 
 # ---- the keeper ----
 
-@by_each(*PATHS)
-def test_the_keeper_kills_by(words, worker):
-    with Puppet(*words, *NO_KERNEL, worker=worker) as run:
-        run.lead()
-        run.send("kill")
-        run.settle()
-        if "no-scan" not in words:
-            run.move_to(run.now + MS)  # it belongs to the second round
-        run.await_death()
-        run.hears("killed")
-
-
 def test_without_lists_of_children_the_first_round_scans():
     with Puppet("lists-are-missing", "no-child-kill", "no-group-kill", worker=WITH_DAEMON) as run:
         run.lead()
@@ -106,13 +85,6 @@ def test_the_end_is_reported_only_after_the_last_daemon():
         run.move_to(run.now + STOP_TIMEOUT)
         run.hears("ended")
         assert not any(map(is_alive, run.workers)), "the lease is released while a daemon works"
-
-
-def test_the_keeper_kills_after_the_death_of_the_reaper():
-    with Puppet("no-watchdog", *NO_KERNEL, worker=WITH_DAEMON) as run:
-        run.lead()
-        run.kill("reaper")
-        run.await_death()
 
 
 def test_the_keeper_stops_the_work_after_the_death_of_the_elector():
@@ -139,43 +111,6 @@ def test_the_whole_supervisor_has_a_higher_priority_than_the_work():
 
 
 # ---- the watchdog and the reaper, when the keeper is dead ----
-
-@by_each("group", "cgroup", "lists", "scan")
-def test_the_watchdog_kills_by(words, worker):
-    with Puppet(*words, *NO_KERNEL, worker=worker) as run:
-        run.lead()
-        run.hang("reaper")
-        run.kill("keeper")
-        run.await_death()
-
-
-@by_each("group", "cgroup", "lists", "scan")
-def test_the_reaper_kills_by(words, worker):
-    with Puppet(*words, "no-watchdog", *NO_KERNEL, worker=worker) as run:
-        run.lead()
-        run.kill("keeper")
-        run.await_death()
-
-
-@by_each("group", "cgroup")
-def test_the_watchdog_outlives_reaper_and_keeper(words, worker):
-    with Puppet(*words, *NO_KERNEL, worker=worker) as run:
-        run.lead()
-        run.hang("reaper")
-        os.kill(run.family["elector"], signal.SIGSTOP)
-        run.wait("the elector to stop", lambda: all(stat_of(int(thread)).state == "T" for thread in os.listdir(f"/proc/{run.family['elector']}/task")))
-        run.kill("keeper", "reaper")
-        signal_all([run.family["elector"]], signal.SIGCONT)
-        run.await_death()
-
-
-def test_the_watchdog_kills_after_the_death_of_the_reaper():
-    with Puppet(*NO_KERNEL, worker=WITH_DAEMON) as run:
-        run.lead()
-        run.hang("keeper")
-        run.kill("reaper")
-        run.await_death()
-
 
 def test_the_watchdog_replaces_the_reaper_and_then_the_keeper():
     """Only the last step kills by process group. It follows the time for a release, which passes in real time."""

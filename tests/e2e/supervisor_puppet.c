@@ -6,7 +6,8 @@
  * The elector passes each packet "KIND TERM KILL_AT STOP_AT LATEST_START" on to the keeper, and each answer back.
  *
  * Options of the supervisor: warm, pause, once, signal-group, cgroup, stop-signal=N, run-as=USER, cleanup=SCRIPT
- * Defences that are taken away: no-timer, no-watchdog, no-death-signal, no-tether, no-child-kill, no-group-kill, no-lists, no-scan
+ * Defences that are taken away: no-timer, no-watchdog, no-death-signal, no-tether, no-child-kill, no-group-kill, no-lists, no-scan,
+ *   no-release-timeout
  * Faults:
  *   lists-are-missing  the kernel has no lists of children
  *   timer-fails        the kernel's timer cannot be armed
@@ -323,6 +324,8 @@ static struct supervisor_options options_for(char **command, const char *path)
     options.use_cgroup = word("cgroup");
     options.restart_pause_ns = 0;
     options.pause_limit_ns = 600 * NS_PER_S;
+    if (word("no-release-timeout")) /* it passes in real time, and then the watchdog kills a hung keeper with all its work */
+        options.release_timeout_ns = LIFE_MAX_S * NS_PER_S;
     if (word("stop-signal="))
         options.stop_signal = (int)strtol(word("stop-signal="), NULL, 10);
     if (word("run-as=") && user_find(word("run-as="), &user, (char[MESSAGE_MAX]){ 0 }) == 0)
