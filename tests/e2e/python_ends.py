@@ -7,6 +7,7 @@ import concurrent.futures
 import contextlib
 import logging
 import pickle
+import shlex
 import signal
 import sys
 import threading
@@ -19,8 +20,21 @@ from e2e.python_package import PATIENCE_S
 from e2e.python_work import Rival
 from leasehold.testing import Cluster
 from support.manual import ROOT, blocks_of
-from support.process import is_alive, tree_of, wait_for
+from support.process import is_alive, signal_all, tree_of, wait_for
 
+# Children for the clean-up of the manual. The pool's owner dies at TERM, or with an argument it first lets the pool save.
+SAVES = "trap 'sleep 0.2; echo saved; exit' TERM; echo works; while :; do sleep 0.01; done"
+DEAF = "trap '' TERM; echo works; exec sleep 600"
+POOL = """
+import concurrent.futures, signal, sys, time
+with concurrent.futures.ProcessPoolExecutor(2) as pool:
+    pool.submit(int).result()
+    if sys.argv[1:]:
+        signal.signal(signal.SIGTERM, lambda *_: sys.exit(pool.submit(print, "saved", flush=True).result()))
+    print("works", flush=True)
+    while True:
+        time.sleep(0.01)
+"""
 # The first argument names the work. main() returns on SIGTERM, while the election runs in a task beside it.
 ENDS = """
 import asyncio, pathlib, signal, sys, threading, time, leasehold
@@ -212,11 +226,47 @@ asyncio.run(slow_main())
 
     @pytest.mark.timed(long_lease=True)
     def test_the_clean_up_of_the_manual_lets_its_child_save_in_a_handover(self):
-        process, rival = self.start_exporter("trap 'sleep 0.2; echo saved; exit' TERM; echo works; while :; do sleep 0.01; done")
+        process, rival = self.start_exporter(SAVES)
         process.terminate()
         wait_for(rival.is_leading, "the rival to lead")
         self.assertEqual(self.out.read_text(), "works\nsaved\n")
         self.assertEqual(process.wait(PATIENCE_S), 0, self.errors())
+
+    def check_descendants_end(self, command, output, in_outage=False):
+        self.environment["LEASEHOLD_USER_AGENT"] = "cut-off"
+        process, rival = self.start_exporter(f"{shlex.join(command)}; exit")
+        descendants = tree_of(process.pid)[1:]
+        self.addCleanup(lambda: signal_all(filter(is_alive, descendants), signal.SIGKILL))
+        self.assertGreater(len(descendants), 1)
+
+        if in_outage:
+            self.fault(action="hang", user_agent="cut-off")
+        else:
+            self.assertEqual(self.leasehold("resign", "reports").returncode, 0)
+        wait_for(rival.is_leading, "the rival to lead")
+        self.assertEqual(list(filter(is_alive, descendants)), [], "they work beside the next leader")
+        self.assertEqual(self.out.read_text(), output)
+        self.assertNotIn("Traceback", self.errors())
+
+    @pytest.mark.timed(long_lease=True)
+    def test_the_clean_up_of_the_manual_lets_the_program_of_a_script_save(self):
+        self.check_descendants_end(["sh", "-c", SAVES], "works\nsaved\n")
+
+    @pytest.mark.timed(long_lease=True)
+    def test_the_clean_up_of_the_manual_kills_the_program_of_a_script(self):
+        self.check_descendants_end(["sh", "-c", DEAF], "works\n")
+
+    @pytest.mark.timed
+    def test_the_clean_up_of_the_manual_kills_the_program_of_a_script_in_an_outage(self):
+        self.check_descendants_end(["sh", "-c", DEAF], "works\n", in_outage=True)
+
+    @pytest.mark.timed(long_lease=True)
+    def test_the_clean_up_of_the_manual_ends_a_pool(self):
+        self.check_descendants_end(["exec", sys.executable, "-c", POOL], "works\n")
+
+    @pytest.mark.timed(long_lease=True)
+    def test_the_clean_up_of_the_manual_lets_a_pool_save(self):
+        self.check_descendants_end(["exec", sys.executable, "-c", POOL, "saves"], "works\nsaved\n")
 
     def test_a_second_interrupt(self):
         """docs/python.md warns of it."""
