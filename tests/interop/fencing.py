@@ -50,7 +50,9 @@ class Store(unittest.TestCase):
         return done.stderr if code else done.stdout.strip()
 
 
-class PostgreSQL(Store):
+class Database(Store):
+    """An empty PostgreSQL, which `environment` names."""
+
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
@@ -64,8 +66,14 @@ class PostgreSQL(Store):
                        stdout=subprocess.DEVNULL, cwd=cls.folder)
         cls.start([programs / "postgres", "-D", data, "-k", data, "-c", "listen_addresses=", "-c", "fsync=off"], preexec=as_nobody)
         cls.environment.update(PGHOST=str(data), PGDATABASE="postgres", PGUSER="leasehold")
-        cls.write = EXAMPLES / "postgresql.sh"
         wait_for(lambda: subprocess.run(["psql", "-qc", "SELECT 1"], env=cls.environment, capture_output=True).returncode == 0, "PostgreSQL", 60)
+
+
+class PostgreSQL(Database):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.write = EXAMPLES / "postgresql.sh"
         table = next(line for line in cls.write.read_text().split("\n") if "CREATE TABLE" in line).lstrip("# ")
         subprocess.run(["psql", "-qc", table], env=cls.environment, check=True)
 

@@ -114,11 +114,6 @@ class Go(Outside):
         (folder / "main_test.go").write_text((TESTS / "packaging/last_save.go.in").read_text() + from_manual("saveLast"))
         self.assertIn("--- PASS: TestLastSave", self.must(self.go, "test", "-count=1", "-v", ".", folder=folder, env=self.environment))
 
-    def test_the_transaction_of_the_manual(self) -> None:
-        folder = self.program_beside_a_clone("transaction")
-        (folder / "main_test.go").write_text((TESTS / "packaging/transaction.go.in").read_text() + from_manual("markSent"))
-        self.assertIn("--- PASS: TestTransaction", self.must(self.go, "test", "-count=1", "-v", ".", folder=folder, env=self.environment))
-
     def test_the_image_of_the_manual(self) -> None:
         """The program leads with a service account and TLS, in a root without glibc. As in Alpine, libraries with the same names do not fit."""
         chroot = ["chroot", "--userspec=65532:65532"] if os.getuid() == 0 else ["unshare", "--map-root-user", "--root"]
