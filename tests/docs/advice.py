@@ -45,6 +45,13 @@ class Changed(World):
                 self.start(Program(program.file, program.words, "c", edits, "#include <stdio.h>\n" + program.frame)).wait(PATIENCE)
                 self.assertIn("waits 3000000000 ns.", self.output())
 
+    def test_c_for_members_without_a_role(self) -> None:
+        self.start_dev()
+        self.fault(action="refuse", code=403)
+        self.start(Program("docs/members.md", "leasehold_roster_open", "c"))
+        for resource in ("leases", "pods"):
+            wait_for(lambda resource=resource: re.search(f"forbids .*{resource}", self.output()), lambda: f"a warning in {self.output()!r}")
+
     def test_rust_tries_again_after_an_error(self) -> None:
         """The lock cannot be released at the error, so the group could not close."""
         self.start_dev("--enable-faults")

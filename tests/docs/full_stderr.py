@@ -90,5 +90,9 @@ class C(World):
         self.assertEqual(len(set(re.findall(r"(\d{60}): leading", self.stderr.read()))), GROUPS)
 
 
+class Members(C):
+    program = Program("docs/members.md", "leasehold_roster_open", "c", frame=C_FRAME)
+
+
 class Cpp(C):
     program = Program("docs/cpp.md", "service.run();", "cpp", frame=CPP_FRAME)
