@@ -14,6 +14,7 @@ import results
 OURS, STATIC, PEER = "leasehold", "leasehold-static", "client-go"
 PAUSING, RELEASED, LIBRARY = "leasehold-pausing", "leasehold-released", "library-released"
 FAST = "leasehold-fast"
+NOT_MEASURED = "not measured"
 
 # ours, peer: functions of all values; most: the most that ours may be, a function of all values and the peer's.
 Goal = collections.namedtuple("Goal", "sentence unit ours peer most")
@@ -122,15 +123,19 @@ def judge(goal, values):
         ours, peer = goal.ours(values), goal.peer and goal.peer(values)
         most = goal.most(values, peer)
     except (KeyError, StopIteration):
-        return "-", "-", "-", "not measured"
+        return "-", "-", "-", NOT_MEASURED
     told = lambda value: "-" if value is None else f"{value:,.{0 if value >= 100 else 1}f} {goal.unit}".strip()
     ratio = f"{ours / peer:.3g}" if peer else "-"
     return told(ours), told(peer), ratio, "met" if ours <= most else f"MISSED by {told(ours - most)}, {told(most)} at most"
 
 
 def rows_of(values, wanted=GOALS):
-    """The table of goals, its head first."""
-    return [("goal", "ours", PEER, "ratio", ""), *((goal.sentence, *judge(goal, values)) for goal in wanted)]
+    """The table of goals, its head first. Goals that were not measured are only counted, in the last row."""
+    judged = [(goal.sentence, *judge(goal, values)) for goal in wanted]
+    rows = [row for row in judged if row[-1] != NOT_MEASURED]
+    if len(rows) < len(judged):
+        rows.append((f"{len(judged) - len(rows)} of {len(judged)} goals", "-", "-", "-", NOT_MEASURED))
+    return [("goal", "ours", PEER, "ratio", ""), *rows]
 
 
 def show(wanted, values):

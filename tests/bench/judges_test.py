@@ -47,7 +47,9 @@ class Goals(unittest.TestCase):
         self.assertRegex(self.verdict("three replicas", asked), r"15\.0 +66\.0 +0\.227 +met$")
 
     def test_what_is_not_there_was_not_measured(self):
-        self.assertRegex(self.verdict("start to work, p50, static", HANDOVER, {"start": {"leasehold": [9.0], "client-go": [30.0]}}), r"not measured$")
+        _, measured, rest = table({"start": {"leasehold": [9.0], "client-go": [30.0]}}).values()
+        self.assertRegex(measured, r"^start to work, p50: faster .* met$")
+        self.assertRegex(rest, rf"^{len(goals.GOALS) - 1} of {len(goals.GOALS)} goals .* not measured$")
 
 
 class Faults(unittest.TestCase):
