@@ -258,7 +258,8 @@ NOT_PLAYED = {
         **{f"examples/camel/src/main/java/example/{name}.java": [""] for name in ("LeaseholdClusterService", "Routes", "Shop")},
     },
     "tests/interop/spring_example.py runs it with Spring Boot": {
-        "docs/java-node.md": ["refreshInEachPod", "startOnTheLeader"], "examples/spring/src/test/java/example/ShopTest.java": [""],
+        "docs/spring.md": ["LeaderJobs.class", "LeaderJobs::class", "permitAll", "refreshInEachPod", "startOnTheLeader"],
+        "docs/reference/spring.md": ["watchOnStandbys"], "examples/spring/src/test/java/example/ShopTest.java": [""],
         **{f"examples/spring/src/main/java/example/{name}.java": [""] for name in ("LeaderJobs", "Reports", "Shop")},
     },
     "tests/docs/frameworks.py runs it with its framework": {

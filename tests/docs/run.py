@@ -44,7 +44,7 @@ from support.skips import may_skip
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PATIENCE = float(os.environ.get("DOCS_PATIENCE", 60))
 LANGUAGES = {"sh", "c", "cpp", "properties", "yaml", "text", "cmake", "python", "go", "", "rust", "rust,no_run"}  # cargo test compiles Rust
-LANGUAGES |= {"java", "js", "csharp", "rust,ignore"}  # programs.py says which test runs these
+LANGUAGES |= {"java", "kotlin", "js", "csharp", "rust,ignore"}  # programs.py says which test runs these
 LANGUAGES |= {"dockerfile"}  # tests/packaging/go.py follows it
 # What a block that is no whole program may take for granted.
 PARTS = ["-include", "leasehold/leasehold.h", "-include", "poll.h", "-include", "stdio.h"]

@@ -26,7 +26,7 @@ def options_of_commands(path: str) -> list[list[str]]:
 
 
 OPTIONS = {"examples/camel/deployment.yaml": [shipped_options()],
-           **{path: options_of_commands(path) for path in ("examples/camel/Dockerfile", "docs/camel.md", "docs/java-node.md", "docs/warm.md")}}
+           **{path: options_of_commands(path) for path in ("examples/camel/Dockerfile", "docs/camel.md", "docs/java-node.md", "docs/spring.md", "docs/warm.md")}}
 
 
 @pytest.mark.parametrize("path", OPTIONS)

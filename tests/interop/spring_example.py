@@ -1,4 +1,4 @@
-"""examples/spring with both major versions of Spring Boot, and what docs/java-node.md says about it.
+"""examples/spring with both major versions of Spring Boot, and what docs/spring.md says about it.
 
 A JVM is slow to start, so a test is often a story with several checks.
 """
@@ -8,20 +8,23 @@ import contextlib
 import os
 import pathlib
 import re
+import shutil
+import signal
 import subprocess
 import textwrap
 from collections.abc import Callable, Iterable, Iterator
 from typing import NamedTuple
 
 import pytest
-from interop import camel_shop, spring_shop
+from interop import camel_shop, spring_projects, spring_shop
 from interop.camel_example import ROUTES, alone, await_announcement, behind_a_leader, block_of_manual, flags
-from interop.camel_shop import JAVAC, PATIENCE_S, Shop
-from interop.spring_shop import ADDITIONS, CLASS, NEWEST, VERSIONS, jobs, packaged
+from interop.camel_shop import JAVAC, PATIENCE_S, QUICK_START, Shop, maven
+from interop.spring_projects import MAIN_CLASS, PAGE, PODS, PROPERTIES, block
+from interop.spring_shop import ADDITIONS, CLASS, EXAMPLE, NEWEST, SOURCES, VERSIONS, jobs, packaged
 from interop.stages_world import boot_ns
 from support import LEASEHOLD
-from support.candidate import run_command
-from support.manual import assert_shown
+from support.candidate import Candidate, run_command
+from support.manual import ROOT, assert_shown
 from support.process import wait_for, whole_lines
 from support.server import DevServer, free_port
 
@@ -152,7 +155,7 @@ def test_virtual_threads_and_the_remedies(tmp_path: pathlib.Path, monkeypatch: p
 
 @pytest.mark.parametrize("words", ["refreshInEachPod", "startOnTheLeader"])
 def test_the_manual_shows_the_remedies_that_run(words: str) -> None:
-    assert textwrap.indent(block_of_manual("java", words), 4 * " ") in (ADDITIONS / "Remedies.java").read_text()
+    assert textwrap.indent(block("java", words), 4 * " ") in (ADDITIONS / "Remedies.java").read_text()
 
 
 @both_versions
@@ -166,12 +169,12 @@ def test_the_usual_test_passes_without_jobs(version: str) -> None:
 
 @both_versions
 def test_a_former_leader_stands_by_and_ends_after_term(start, tmp_path: pathlib.Path, version: str) -> None:
-    """The example has no web server. Its second JVM must not mistake the first one's turn for a turn that other code has taken."""
-    application = ["-jar", packaged(version) / "shop.jar"]
+    """No web server keeps the standby alive. The second JVM must not mistake the first one's turn for a turn that other code has taken."""
+    application = ["-Dspring.main.web-application-type=none", "-jar", packaged(version) / "shop.jar"]
     first = start("first", application)
     second = start("second", application)
     until(first, lambda: re.search(r"Writing a report with token \d+\n", first.text()))
-    assert_shown("docs/java-node.md", "spring", first.text())
+    assert_shown(PAGE, "started", first.text())
     assert "Writing a report" not in second.text()
 
     subprocess.run([LEASEHOLD, "resign", "shop", "--kubeconfig", tmp_path / "kubeconfig"], check=True)
@@ -201,6 +204,115 @@ def test_it_exits_if_it_cannot_start_or_hold_the_jobs(tmp_path: pathlib.Path, be
     with alone(tmp_path, jobs(NEWEST, f"Jobs${bean}")) as shop:
         assert shop.wait(PATIENCE_S) == 1
         assert message in shop.text()
+
+
+@both_versions
+def test_the_limits_of_the_reference_and_their_remedies(tmp_path: pathlib.Path, version: str) -> None:
+    assert textwrap.indent(block("java", "watchOnStandbys", "docs/reference/spring.md"), 4 * " ") in (ADDITIONS / "Limits.java").read_text()
+    on_a_standby = {"no-registrar", "xml", "child", "library"}
+    with behind_a_leader(tmp_path, [f"-Dxml={ADDITIONS}/tasks.xml", *jobs(version, "Jobs$Boot", "Limits")]) as (leader, shop):
+        has_run(shop, on_a_standby)
+        idle(shop)
+        assert {run.job for run in runs(shop)} == on_a_standby
+
+        leader.terminate()
+        has_run(shop, {"added", "held-child"})
+
+
+@both_versions
+def test_a_training_run_needs_the_property_and_runs_no_job(tmp_path: pathlib.Path, version: str) -> None:
+    for name, options, status in ("refused", [], 1), ("allowed", [LAPTOP], 0):
+        with contextlib.closing(Shop(name, tmp_path, (), ["-Dspring.context.exit=onRefresh", *options, *jobs(version, "Jobs$Kinds")])) as shop:
+            assert shop.wait(PATIENCE_S) == status
+            assert not runs(shop)
+
+
+# ---- the first steps of the page ----
+
+@pytest.mark.parametrize(("language", "words", "file"), [
+    ("java", "@SpringBootApplication", SOURCES / "Shop.java"), ("java", "permitAll", PODS / "Login.java"), ("text", "spring.lifecycle", EXAMPLE / PROPERTIES),
+    ("yaml", "kind: Role", EXAMPLE / "role.yaml"), ("dockerfile", "COPY", EXAMPLE / "Dockerfile"),
+], ids=["main", "security", "properties", "role", "dockerfile"])
+def test_the_page_shows_the_files_of_the_example(language: str, words: str, file: pathlib.Path) -> None:
+    assert re.sub(r"REGISTRY/leasehold:\S+", "leasehold", block(language, words)) in file.read_text()
+
+
+@pytest.mark.parametrize(("page", "advice"), [(PAGE, "let it ask `{}`"), ("docs/camel.md", "`{}` in `readinessProbe`")], ids=["spring", "camel"])
+def test_the_manual_advises_the_readiness_path_of_the_example(page: str, advice: str) -> None:
+    """tests/node/spring.py shows that this path stops a version whose runner throws."""
+    [path] = re.findall(r"readinessProbe:\s+httpGet: {path: (.*?),", (EXAMPLE / "deployment.yaml").read_text())
+    assert advice.format(path) in (ROOT / page).read_text()
+
+
+def await_probes(shop: Candidate, port: int) -> None:
+    def ask() -> str:
+        commands = block("sh", "curl").replace(":8080", f":{port}")
+        return subprocess.run(["sh", "-c", commands], env={"PATH": os.environ["PATH"]}, capture_output=True, text=True, check=False).stdout
+
+    wait_for(lambda: "readiness 200" in ask(), shop.tell, PATIENCE_S, 0.5)
+    assert_shown(PAGE, "probes", ask())
+
+
+def test_the_commands_that_try_the_jar(tmp_path: pathlib.Path) -> None:
+    shutil.copytree(EXAMPLE / "src/main", tmp_path / "src/main")
+    shutil.copy(EXAMPLE / "pom.xml", tmp_path)
+    port = free_port()
+    variables = {**os.environ, "PATH": f"{pathlib.Path(LEASEHOLD).resolve().parent}:{os.environ['PATH']}", "JDK_JAVA_OPTIONS": " ".join(QUICK_START),
+                 "SERVER_ADDRESS": "127.0.0.1", "SERVER_PORT": str(port)}
+    shell = Candidate("shell", tmp_path, ["bash", "-c", block("sh", "leasehold dev")], cwd=tmp_path, env=variables, start_new_session=True)
+    try:
+        shell.says("Writing a report", 2 * PATIENCE_S)
+        assert_shown(PAGE, "started", shell.text())
+        await_probes(shell, port)
+    finally:
+        os.killpg(shell.process.pid, signal.SIGTERM)
+        shell.close()
+
+
+@pytest.mark.parametrize("project", [spring_projects.java, spring_projects.kotlin], ids=lambda project: project.__name__)
+def test_a_project_that_follows_the_page_works_only_on_the_leader(tmp_path: pathlib.Path, project: Callable[[], pathlib.Path]) -> None:
+    with behind_a_leader(tmp_path, ["-jar", project()]) as (leader, shop):
+        await_probes(shop, shop.port)
+        assert not shop.stamps()
+        assert shop.text().count(WAITS) == 1
+
+        leader.terminate()
+        until(shop, shop.stamps)
+
+
+def test_the_start_fails_if_gradle_has_skipped_the_class(tmp_path: pathlib.Path) -> None:
+    with behind_a_leader(tmp_path, ["-jar", spring_projects.kotlin("src/main/kotlin")]) as (_, shop):
+        wait_for(lambda: shop.stamps() or not shop.alive(), shop.tell, PATIENCE_S, 0.2)
+        assert not shop.stamps(), "a standby runs the job"
+        assert "LeaderJobs" in shop.text()
+
+
+@both_versions
+@pytest.mark.parametrize(("package", "imported"), [("example", True), ("example", False), ("elsewhere", True)],
+                         ids=["scanned_and_imported", "only_scanned", "only_imported"])
+def test_the_class_exists_once(tmp_path: pathlib.Path, version: str, package: str, imported: bool) -> None:
+    main = MAIN_CLASS.sub(block("java", "@SpringBootApplication"), (SOURCES / "Shop.java").read_text())
+    users = {"Shop.java": main if imported else re.sub(r"@Import.*\n", "", main), "Reports.java": (SOURCES / "Reports.java").read_text()}
+    files = {name: text.replace("package example;", f"package example;\nimport {package}.LeaderJobs;") for name, text in users.items()}
+    files["LeaderJobs.java"] = CLASS.read_text().replace("package example;", f"package {package};")
+    spring_projects.write(tmp_path, files)
+    subprocess.run([*JAVAC, "-cp", spring_shop.jars(version), "-d", "classes", *files], cwd=tmp_path, check=True)
+
+    with behind_a_leader(tmp_path, ["-cp", f"{tmp_path}/classes:{spring_shop.jars(version)}", "example.Shop"]) as (leader, shop):
+        until(shop, lambda: re.search(f"{WAITS}|Writing a report", shop.text()))
+        assert "Writing a report" not in shop.text()
+
+        leader.terminate()
+        until(shop, lambda: shop.text().count("Writing a report") > 1)
+        assert shop.text().count(WAITS) == shop.text().count("Starting the jobs") == 1
+
+
+@pytest.mark.parametrize("example", [EXAMPLE, camel_shop.EXAMPLE], ids=["spring", "camel"])
+def test_modernizer_accepts_the_class(tmp_path: pathlib.Path, example: pathlib.Path) -> None:
+    """JHipster runs it in `mvn package`."""
+    shutil.copytree(example / "src/main", tmp_path / "src/main")
+    shutil.copy(example / "pom.xml", tmp_path)
+    maven(tmp_path, "compile", *(f"org.gaul:modernizer-maven-plugin:{version}:modernizer" for version in ("2.7.0", "3.4.0")), "-Dmodernizer.javaVersion=21")
 
 
 # ---- several readers of the turn ----

@@ -23,11 +23,17 @@ VERSIONS = {NEWEST: "5.1.0", "3.5.16": "4.3.0"}  # of Spring Boot, and of its sp
 VIRTUAL_THREADS_SINCE = 21
 
 
+def sources() -> list[pathlib.Path]:
+    return [EXAMPLE / "pom.xml", *sorted(path for path in (EXAMPLE / "src").rglob("*") if path.is_file())]
+
+
 def packaged(version: str) -> pathlib.Path:
     """The folder target/ after `mvn package`, which also runs the example's test."""
     pom = (EXAMPLE / "pom.xml").read_text()
     assert NEWEST in pom
-    with made_of(EXAMPLE / "pom.xml", *sorted((EXAMPLE / "src").rglob("*.java")), words=(version,)) as (place, missing):
+    if version.startswith("3."):
+        pom = pom.replace("starter-webmvc", "starter-web")
+    with made_of(*sources(), words=(version,)) as (place, missing):
         if missing:
             shutil.copytree(EXAMPLE / "src", place / "src")
             (place / "pom.xml").write_text(pom.replace(NEWEST, version))
@@ -35,9 +41,12 @@ def packaged(version: str) -> pathlib.Path:
     return place / "target"
 
 
+def jars(version: str) -> str:
+    return libraries(ADDITIONS / "pom.xml", f"-Dboot.version={version}", f"-Dcloud.version={VERSIONS[version]}")
+
+
 def jobs(version: str, *beans: str) -> list[object]:
-    jars = libraries(ADDITIONS / "pom.xml", f"-Dboot.version={version}", f"-Dcloud.version={VERSIONS[version]}")
-    return ["-cp", compiled(jars, ADDITIONS / "Jobs.java", ADDITIONS / "Remedies.java", CLASS), "example.Jobs", *beans]
+    return ["-cp", compiled(jars(version), ADDITIONS / "Jobs.java", ADDITIONS / "Remedies.java", ADDITIONS / "Limits.java", CLASS), "example.Jobs", *beans]
 
 
 def beside_camel() -> list[object]:

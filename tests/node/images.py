@@ -56,6 +56,8 @@ IMAGES: dict[str, dict[str, object]] = {
     "reports-worker:1.1": {},
     "reports-worker:1.2": {"Env": [f"PATH={PATH}", "WORKER=--exit-after 1000 --exit-code 1"]},
     **{name: {} for name in ("tasks:1.0", "tasks:1.1", "redis:7")},  # celery_beat.py mounts their programs
+    "shop:1.0": {"Entrypoint": ["java", "-jar", "/plain/shop.jar"], "Env": ["VERSION=1.0"]},  # spring.py mounts Java and the jars
+    **{f"shop:{version}": {"Env": [f"VERSION={version}"]} for version in ("1.1", "1.2", "login", "broken")},
     "routes-worker:1.0": {},
     "any-image:1.0": {},
     "httpd-like:1.0": {"StopSignal": "SIGWINCH"},

@@ -30,7 +30,7 @@ import org.springframework.scheduling.TaskScheduler;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.quartz.SchedulerFactoryBean;
 
-/** The remedies of docs/java-node.md and docs/reference/spring.md. The property `broker` is an address at which no broker listens. */
+/** The remedies of docs/spring.md and docs/reference/spring.md. The property `broker` is an address at which no broker listens. */
 @EnableIntegration
 @EnableKafka
 public class Remedies {
