@@ -21,8 +21,7 @@ class Version(World):
             self.assertIn(form.format(VERSION), (ROOT / path).read_text(), path)
         header = (ROOT / "include/leasehold/leasehold.h").read_text()
         self.assertEqual(".".join(re.findall(r"#define LEASEHOLD_VERSION_\w+ (\d+)", header)), VERSION)
-        for path in (*ROOT.glob("deploy/*.yaml"), ROOT / "examples/camel/Dockerfile",
-             ROOT / "examples/spring/Dockerfile"):
+        for path in (*ROOT.glob("deploy/*.yaml"), ROOT / "examples/camel/Dockerfile", ROOT / "examples/spring/Dockerfile"):
             self.assertLessEqual(set(re.findall(r"\bleasehold:(\d[\d.]*)", path.read_text())), {VERSION}, path)
 
     def test_a_build_finds_only_its_own_commit(self):
