@@ -160,7 +160,8 @@ def laptop_commands(place: Place) -> None:
     laptop.run(operating.fences("Read the log", "sh")[-1].replace(" --follow", ""))
     [standby] = place.names() - {place.holder()}
     [transfer] = operating.fences("Hand over before maintenance", "sh")
-    ensure(laptop.run(re.sub(r"--to \S+", f"--to {standby}", transfer)).startswith(standby), "transfer names another leader")
+    printed = laptop.run(re.sub(r"--to \S+", f"--to {standby}", transfer))  # a slow handover adds a line on stderr
+    ensure(any(line.startswith(standby) for line in printed.splitlines()), f"transfer names another leader: {printed}")
     laptop.run("leasehold resign reports")
     findings = laptop.run("leasehold doctor reports")
     ensure("ok    tls" in findings, findings)
