@@ -25,6 +25,7 @@ from support.cgroups import can_cgroup, inside, private_cgroup
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 WALL_LIMIT_S = 400  # only a test that hangs reaches it
 CPU_LIMIT_S = 60  # for each process of a test
+WORKERS = ("stamper", "observer")  # tests look for them beside the mutant, and a missing one would count as a catch
 
 LOOPBACK_UP = "import fcntl, socket, struct; fcntl.ioctl(socket.socket(), 0x8914, struct.pack('16sH22x', b'lo', 1))"  # SIOCSIFFLAGS, IFF_UP
 OWN_CGROUP_ONLY = "umount -Rl /sys/fs/cgroup; mount -t cgroup2 cgroup2 /sys/fs/cgroup"
@@ -146,7 +147,7 @@ class Build:
     def __init__(self, folder: pathlib.Path) -> None:
         self.folder = folder
         programs = [test.program for tests in TESTS.values() for test in tests]
-        subprocess.run(["ninja", "-C", folder, "stamper", *programs], check=True, stdout=sys.stderr)
+        subprocess.run(["ninja", "-C", folder, *WORKERS, *programs], check=True, stdout=sys.stderr)
         self.compiles = {entry["file"]: shlex.split(entry["command"]) for entry in json.loads((folder / "compile_commands.json").read_text())}
         self.links = {program: self.link_command(program) for program in programs}
 
@@ -200,7 +201,8 @@ def judge(build: Build, mutant: Mutant) -> tuple[str, str]:
     with tempfile.TemporaryDirectory(prefix="mutant-") as name:
         out = pathlib.Path(name)
         out.chmod(0o755)
-        (out / "stamper").symlink_to(build.folder / "stamper")
+        for worker in WORKERS:
+            (out / worker).symlink_to(build.folder / worker)
         build.compile(mutant, out)
         for test in build.tests_of(mutant):
             build.link(test, out)
