@@ -39,7 +39,7 @@ bool notice_send(struct notice *n, const struct notice_request *r, notice_answer
                                          .content_type = r->content_type,
                                          .body = r->body,
                                          .body_size = r->body_size,
-                                         .limit_ns = NOTICE_LIMIT_NS,
+                                         .limit_ns = r->limit_ns ? r->limit_ns : NOTICE_LIMIT_NS,
                                          .priority = TRANSPORT_PRIORITY_OTHER,
                                          .deadline = time_after(service_now(n->service), NOTICE_LIMIT_NS) };
     n->on_answer = on_answer;

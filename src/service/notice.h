@@ -31,6 +31,7 @@ struct notice_request {
     const char *method, *content_type, *path;
     char *body; /* NULL: there was no memory for it */
     size_t body_size;
+    int64_t limit_ns; /* 0: NOTICE_LIMIT_NS */
 };
 
 /* Starts a request, and frees its body. Returns false if nothing is sent. `on_answer` may send the next one. */

@@ -188,6 +188,11 @@ class Troubleshooting(Shop):
         leader.terminate()
         self.shows("unreleased", leader.text)
 
+    def test_a_slow_label(self) -> None:
+        self.fault(action="delay", ms=10000, verb="patch", resource="pods")
+        self.shows("slow-label", self.pod(FIRST, LABEL).text)
+        wait_for(lambda: self.request("GET", f"/api/v1/namespaces/shop/pods/{FIRST}")["metadata"].get("labels"), "the label", every_s=0.2)
+
     def test_a_forbidden_label(self) -> None:
         self.fault(action="refuse", code=403, verb="patch", resource="pods")
         self.shows("no-patch", self.pod(FIRST, LABEL).text)

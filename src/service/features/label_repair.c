@@ -136,6 +136,8 @@ static void on_update(leasehold_group *g, const struct election_update *u, int64
 
     undo_late_removal(g, u, now_ns);
     retry_after_outage(g);
+    if (u->extended) /* last, since a request from the time of an outage must be cancelled before */
+        pod_label_warn_if_slow(pod_label_of(g));
 }
 
 static bool is_used(const leasehold_group *g, const leasehold_options *o)

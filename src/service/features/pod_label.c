@@ -11,7 +11,8 @@
 #include "wire/notice.h"
 #include "wire/object.h"
 
-enum { PAUSE_DOUBLINGS = 5 };
+enum { PAUSE_DOUBLINGS = 5, LIMIT_FACTOR = 3 };
+#define LIMIT_MAX_NS (35 * NS_PER_S) /* the API server gives up after 34 s */
 
 struct pod_label *pod_label_of(const leasehold_group *g)
 {
@@ -30,6 +31,43 @@ leasehold_group *pod_label_find_leading(const struct pod_label *l)
         if (pod_label_is_shared(l, g) && pod_label_of(g)->wanted)
             return g;
     return NULL;
+}
+
+static bool should_show(const struct pod_label *l)
+{
+    const leasehold_group *leading = pod_label_find_leading(l);
+    return leading && !pod_label_of(leading)->is_withheld;
+}
+
+/* ---- time limits ---- */
+
+/* An admission webhook that hangs delays each patch of a Pod, by 10 s at its default. So a slow request gives the next one more time. */
+static int64_t earned_limit_ns(const struct pod_label *l)
+{
+    return time_min(time_max(LIMIT_FACTOR * l->took_ns, NOTICE_LIMIT_NS), LIMIT_MAX_NS);
+}
+
+static void note_duration(struct pod_label *l, const struct transport_answer *a)
+{
+    l->took_ns = a->outcome == TRANSPORT_NOT_SENT ? 0 : service_now(l->notice.service).boot_ns - l->sent_ns;
+}
+
+/* A slow request that is no longer wanted could label a standby, or take the label from a leader.
+ *
+ * The server may still apply a cancelled request, even after the next one. So a group keeps its own requests in order while they end
+ * within NOTICE_LIMIT_NS. The requests of other groups have no such order, and label_repair.c undoes them only within that time. */
+static void cancel_outdated(const struct pod_label *l)
+{
+    bool shows = should_show(l);
+    for (const leasehold_group *g = l->notice.service->groups; g; g = g->next) {
+        struct pod_label *sender = pod_label_of(g);
+        if (!pod_label_is_shared(l, g) || sender->sends_label == shows)
+            continue;
+
+        bool is_slow = sender == l ? l->took_ns >= NOTICE_LIMIT_NS : earned_limit_ns(sender) > NOTICE_LIMIT_NS;
+        if (is_slow)
+            service_cancel(g->service, &sender->notice.call);
+    }
 }
 
 /* ---- requests ---- */
@@ -53,9 +91,21 @@ static void on_timer(struct timer *timer)
     send_label(HEAP_OWNER(timer, struct pod_label, timer));
 }
 
+static void send_request(struct pod_label *l, struct notice_request *request, notice_answer_fn *on_answer)
+{
+    bool is_cut_off = election_failures(&l->notice.group->election) > 0;
+    request->limit_ns = is_cut_off ? NOTICE_LIMIT_NS : earned_limit_ns(l);
+    l->sent_ns = service_now(l->notice.service).boot_ns;
+    if (!notice_send(&l->notice, request, on_answer)) {
+        l->took_ns = 0;
+        try_again_later(l);
+    }
+}
+
 static void on_cost(struct notice *n, const struct transport_answer *a)
 {
     struct pod_label *l = HEAP_OWNER(n, struct pod_label, notice);
+    note_duration(l, a);
     if (notice_is_denied(a) && !n->is_closed)
         lock_warn_group(n->group->lock, n->group,
                         "the API server allows the label of this Pod, but not its deletion cost, so a rollout may move the leader more "
@@ -81,13 +131,13 @@ static void send_cost(struct pod_label *l, const json_t *pod)
     struct notice_request request = { .method = "PATCH", .content_type = "application/merge-patch+json", .path = path };
     snprintf(path, sizeof path, "%s%s", l->path, query);
     request.body = notice_cost_body(pod, leads, &request.body_size);
-    if (!notice_send(&l->notice, &request, on_cost))
-        try_again_later(l);
+    send_request(l, &request, on_cost);
 }
 
 static void on_label(struct notice *n, const struct transport_answer *a)
 {
     struct pod_label *l = HEAP_OWNER(n, struct pod_label, notice);
+    note_duration(l, a);
     if (!notice_went_well(a)) {
         notice_warn(n, "patch", "pods", a);
         try_again_later(l);
@@ -115,18 +165,20 @@ static void on_label(struct notice *n, const struct transport_answer *a)
 
 static void send_label(struct pod_label *l)
 {
-    if (l->notice.call || l->settled)
+    if (l->settled)
+        return;
+
+    cancel_outdated(l);
+    if (l->notice.call)
         return;
 
     timers_set(&l->notice.service->timers, &l->timer, LEASEHOLD_NEVER);
     l->settled = true;
 
-    const leasehold_group *leading = pod_label_find_leading(l);
-    l->sends_label = leading && !pod_label_of(leading)->is_withheld;
+    l->sends_label = should_show(l);
     struct notice_request request = { .method = "PATCH", .content_type = "application/merge-patch+json", .path = l->path };
     request.body = notice_label_body(l->key, l->sends_label ? l->value : NULL, &request.body_size);
-    if (!notice_send(&l->notice, &request, on_label))
-        try_again_later(l);
+    send_request(l, &request, on_label);
 }
 
 void pod_label_want(struct pod_label *l, bool wanted)
@@ -140,6 +192,17 @@ void pod_label_want(struct pod_label *l, bool wanted)
     l->settled = false;
     l->failures = 0;
     send_label(l);
+}
+
+/* One dead connection causes no warning, since a request lasts this long only after a slow one. */
+void pod_label_warn_if_slow(const struct pod_label *l)
+{
+    leasehold_group *g = l->notice.group;
+    bool awaits_label = l->notice.call && l->notice.on_answer == on_label;
+    if (awaits_label && election_renewed_at(&g->election).boot_ns - l->sent_ns >= NOTICE_LIMIT_NS)
+        lock_warn_group(
+            g->lock, g,
+            "the API server is slow to label this Pod, so its Service may reach no worker: check the admission webhooks for Pods");
 }
 
 /* ---- when the label changes ---- */

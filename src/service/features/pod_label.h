@@ -1,6 +1,7 @@
 /* `--label-pod`: a label and a deletion cost (src/wire/notice.h) on the Pod of this candidate while it leads.
  *
- * Here: when they are sent, also after a failure. Not here: labels that an outage has left wrong (label_repair.c). */
+ * Here: when they are sent, also after a failure, and how long a request may take. Not here: labels that an outage has left wrong
+ * (label_repair.c). */
 #ifndef LEASEHOLD_SERVICE_FEATURES_POD_LABEL_H
 #define LEASEHOLD_SERVICE_FEATURES_POD_LABEL_H
 
@@ -19,6 +20,8 @@ struct pod_label {
     bool settled;           /* the newest request asks for the state in `wanted`, and has not failed */
     uint32_t failures;      /* in a row */
     struct timer timer;     /* for the next try */
+    int64_t sent_ns;        /* the CLOCK_BOOTTIME of the newest request */
+    int64_t took_ns;        /* how long the last request took that was not cancelled; 0: it was never sent */
 };
 
 /* Returns NULL if the group has no label, or has finished. */
@@ -26,6 +29,9 @@ struct pod_label *pod_label_of(const leasehold_group *g);
 
 /* Sends the label or its removal, also if that was done before. */
 void pod_label_want(struct pod_label *l, bool wanted);
+
+/* Call this after a renewal. Warns if the renewal has overtaken a request for the label by NOTICE_LIMIT_NS. */
+void pod_label_warn_if_slow(const struct pod_label *l);
 
 /* The groups of --slots and --one-of share the label and the cost. */
 bool pod_label_is_shared(const struct pod_label *l, const leasehold_group *with);
