@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/dns.h"
-#include "wire/fields.h"
 #include "wire/managers.h"
 #include "wire/object.h"
 #include "wire/status.h"
@@ -119,7 +118,7 @@ static bool is_used(enum lock_role role, const struct dialect *dialect, const js
                !note_is_of_holder(dialect, object, group, "named", &record);
 
     /* Camel labels only a Lease that it has created. In any other, it is a holder that is not a Leasehold. */
-    bool is_labelled = object_says(fields_get(fields_get(object, "metadata"), "labels"), "provider", "camel");
+    bool is_labelled = dialect_lease_has_camel_label(object);
     bool is_ours = record_has_valid_mark(&record) || version.author == RECORD_BY_LEASEHOLD;
     return is_labelled || (record.kind == RECORD_HELD && !is_ours);
 }

@@ -70,6 +70,9 @@ struct dialect {
 extern const struct dialect dialect_lease;
 extern const struct dialect dialect_configmap;
 
+/* Returns true if this Lease has the label provider=camel, for which dialect_lease refuses it. */
+bool dialect_lease_has_camel_label(const json_t *object);
+
 /* Returns the dialect with this name, or NULL. */
 const struct dialect *dialect_find(const char *name);
 

@@ -161,13 +161,18 @@ static bool lease_refuse(const json_t *object, const char *group, char *message,
     }
     /* Released versions of Camel label their Leases this way (LeaseResourceType.Lease). Their holders are valid as long
      * as their Pods live. */
-    if (!object_says(fields_get(fields_get(object, "metadata"), "labels"), "provider", "camel"))
+    if (!dialect_lease_has_camel_label(object))
         return false;
     snprintf(message, size,
              "Lease %.80s is labelled provider=camel: a released version of Apache Camel leads with it, which does not use leases: choose "
              "another Lease (group %.80s, option lock-name), or remove the label when no such Camel runs any more",
              name ? name : "?", group);
     return true;
+}
+
+bool dialect_lease_has_camel_label(const json_t *object)
+{
+    return object_says(fields_get(fields_get(object, "metadata"), "labels"), "provider", "camel");
 }
 
 const struct dialect dialect_lease = {

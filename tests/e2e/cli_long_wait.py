@@ -157,6 +157,34 @@ class LongWait(Workers):
                     self.assertRegex(done.stdout + done.stderr, rf"{name}: .*after a restore.* wait for the long lease.*\n?.*release {name} --holder-is-dead")
                     self.assertNotIn("short lease applies", done.stdout + done.stderr)
 
+    def test_a_release_does_not_help_against_the_label_of_camel(self):
+        def label(name, provider):
+            self.request("PATCH", f"{LEASES}/{name}", {"metadata": {"labels": {"provider": provider}}}, "application/merge-patch+json")
+
+        def said(*words):
+            done = self.leasehold(*words, env={**self.environment, "LEASEHOLD_LEASE_DURATION": "4s"})
+            return done.stdout + done.stderr
+
+        for name, content in {"empty": {"metadata": {}, "spec": {}}, "released": RELEASE, "held": record()}.items():
+            self.create(name, content)
+            for words in (("status",), ("status", name), ("doctor", name)):
+                label(name, "other")
+                wait_for(lambda words=words: "--holder-is-dead" in said(*words), "the advice to release", every_s=0.2)
+                label(name, "camel")
+                text = said(*words)
+                self.assertNotIn("--holder-is-dead", text)
+                if words[0] == "doctor":
+                    self.assertIn("remove the label", text)
+                else:
+                    advice = f"{name}: the label provider=camel keeps all candidates waiting; remove it once all Pods without Leasehold are gone"
+                    self.assertEqual(advice in text, name != "held", text)
+
+    def test_the_label_of_camel_is_usual_on_a_configmap(self):
+        self.assertEqual(self.leasehold("run", "g", "--lock=configmap", "--", "true").returncode, 0)
+        done = self.leasehold("status", "g", "--lock=configmap")
+        self.assertIn("<none>", done.stdout)
+        self.assertNotIn("provider=camel", done.stderr)
+
     def test_a_lock_that_was_just_released_needs_no_remedy(self):
         self.create("g", {**RELEASE, "spec": {**RELEASE["spec"], "renewTime": "2999-01-01T00:00:00.000000Z"}})
         self.assertNotIn("long lease", self.leasehold("status", "g").stderr)

@@ -31,6 +31,7 @@ void lock_facts_read(const struct dialect *d, const json_t *object, const char *
     const struct record *r = &ret->record;
     *ret = (struct lock_facts){ .version = *version, .is_shared = d->shared };
     ret->created_us = object_time(json_object_get(json_object_get(object, "metadata"), "creationTimestamp"));
+    ret->has_camel_label = d == &dialect_lease && dialect_lease_has_camel_label(object);
     d->read(object, group, &ret->record);
 
     if (record_has_marked_holder(r) && r->mark.heir[0]) {

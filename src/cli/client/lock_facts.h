@@ -15,6 +15,7 @@ struct lock_facts {
     struct record record;
     struct record_version version; /* all 0: not known */
     bool is_shared;                /* many groups can use the object */
+    bool has_camel_label;          /* it is a Lease that no candidate may acquire */
     int64_t created_us;            /* of the object; 0: not known */
 
     /* --outlive */

@@ -45,6 +45,8 @@ bool waiting_explain(const struct lock_facts *f, const leasehold_options *o, int
 {
     if (f->is_shared) /* --outlive needs a Lease */
         return false;
+    if (f->has_camel_label) /* candidates wait for its removal, so a release would not help */
+        return false;
 
     const struct record *r = &f->record;
     int64_t long_ns = long_lease_ns(r, o);

@@ -42,6 +42,14 @@ static void explain_future_stamp(const struct list_row *row)
             row->observed ? "" : "; with the group's name, --observe shows whether a leader renews it");
 }
 
+/* An interrupted switch to Leasehold leaves such a Lease (docs/spring.md). */
+static void explain_camel_label(const struct list_row *row)
+{
+    if (row->facts.has_camel_label && !row->facts.record.holder[0])
+        cli_log("status", "%s: the label provider=camel keeps all candidates waiting; remove it once all Pods without Leasehold are gone",
+                row->group);
+}
+
 static void explain_wait(const struct list_row *row, const leasehold_options *o)
 {
     char why[MESSAGE_MAX], command[MESSAGE_MAX];
@@ -186,6 +194,7 @@ void status_hints_print(const struct arguments *a, const struct list_row *row, b
 {
     explain_silence(row);
     explain_future_stamp(row);
+    explain_camel_label(row);
     explain_wait(row, a->options);
     explain_rollout(a, row, is_in_detail);
 }
