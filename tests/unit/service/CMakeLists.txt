@@ -4,6 +4,7 @@ foreach(name restored requests wait_reports answers watch watch_together events 
 endforeach()
 leasehold_unit_test(service other_locks DEPENDS module_camel)
 target_sources(test_service_other_locks PRIVATE script.c)
+leasehold_unit_test(service log_to_stderr DEPENDS -Wl,--wrap=clock_gettime,--wrap=poll)
 leasehold_unit_test(service once_every_schedules)
 leasehold_unit_test(service rollout_rule)
 leasehold_unit_test(service labels DEPENDS module_run)

@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "fixtures.h"
 
@@ -182,4 +183,33 @@ ROW(leasehold_options_set_log, "a NULL function ends the logging")
 ROW(leasehold_options_set_log, "ignores NULL options")
 {
     leasehold_options_set_log(NULL, count_line, NULL);
+}
+
+static const char *printed_by_log(int level, const char *line)
+{
+    static char text[64];
+    int ends[2], real_stderr = dup(STDERR_FILENO);
+    CHECK_EQUAL(pipe(ends), 0);
+    dup2(ends[1], STDERR_FILENO);
+    leasehold_log_to_stderr(NULL, level, line);
+    dup2(real_stderr, STDERR_FILENO);
+    close(real_stderr);
+    close(ends[1]);
+
+    memset(text, 0, sizeof text);
+    CHECK(read(ends[0], text, sizeof text - 1) >= 0);
+    close(ends[0]);
+    return text;
+}
+
+ROW(leasehold_log_to_stderr, "prints the levels up to INFO")
+{
+    for (int level = LEASEHOLD_LOG_ERROR; level <= LEASEHOLD_LOG_INFO; level++)
+        CHECK_TEXT(printed_by_log(level, "100 %s"), "leasehold: 100 %s\n");
+    CHECK_TEXT(printed_by_log(LEASEHOLD_LOG_DEBUG, "line"), "");
+}
+
+ROW(leasehold_log_to_stderr, "ignores a NULL line")
+{
+    CHECK_TEXT(printed_by_log(LEASEHOLD_LOG_ERROR, NULL), "");
 }
