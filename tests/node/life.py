@@ -41,6 +41,7 @@ from serving import serving
 from spring import spring_kotlin_without_history, spring_life
 from story import Played, Story
 from support.process import stat_of, wait_for
+from webhook import hung_webhook
 
 AT_ONCE = 10
 FIRES = 'ALERTS{alertname="LeaseholdNobodyLeads", alertstate="firing"}'
@@ -344,7 +345,7 @@ LONG_TESTS: tuple[Test, ...] = (spring_life, celery_beat, guides, alerts, alerts
                                 hardened_with_kill, hardened_without_kill, preflight_stops_a_conversion, preflight_of_a_converted_workload, way_back,
                                 preflight_with_helm3, preflight_with_helm4, without_a_manifest, serving, spring_kotlin_without_history)
 TESTS: tuple[Test, ...] = (fast_failover, zone, service, sidecar, sidecar_contrib, sidecar_check, owned_lease, rollout, crash_release, removal, stop_signal, one_of,
-                           slots, configmap, pod_age, kubeconfigs, cron_job_is_replaced, cron_job_fails, cron_job_is_interrupted)
+                           slots, configmap, pod_age, kubeconfigs, cron_job_is_replaced, cron_job_fails, cron_job_is_interrupted, hung_webhook)
 
 
 # ---- the run --------------------------------------------------------------------------------------------------------
