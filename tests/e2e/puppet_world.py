@@ -16,7 +16,7 @@ import time
 import pytest
 from support import BUILD
 from support.cgroups import inside, private_cgroup
-from support.process import PATIENCE_S, alone, is_alive, kill_at_one_blow, name_of, signal_all, stat_of, tree_of, wait_for
+from support.process import PATIENCE_S, alone, is_alive, kill_at_one_blow, name_of, signal_all, stat_of, status_of, tree_of, wait_for
 
 MS, S = 1_000_000, 1_000_000_000
 TICK, HANG = signal.SIGRTMAX, signal.SIGRTMAX - 1
@@ -158,6 +158,14 @@ class Puppet(contextlib.ExitStack):
         before, pid = self.board.signals_handled, self.family[name]
         signal_all([pid], number)
         self.wait(f"the {name} to get signal {number}", lambda: self.board.signals_handled > before or not is_alive(pid))
+
+    def signal_run(self, number):
+        """As a user does. Returns when the reaper has passed the signal on, and the keeper has handled it."""
+        reaper = self.family["reaper"]
+        os.kill(reaper, number)
+        self.wait(f"the reaper to read signal {number}", lambda: not int(status_of(reaper)["ShdPnd"], 16) & 1 << (number - 1))
+        self.wait("the reaper to sleep", lambda: stat_of(reaper).state == "S")
+        self.settle()
 
     def move_to(self, now):
         self.board.now = now
