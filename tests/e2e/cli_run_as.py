@@ -3,28 +3,61 @@ from __future__ import annotations
 
 import contextlib
 import grp
+import json
 import os
 import pathlib
 import pwd
 import select
 import shutil
 import signal
+import subprocess
 import unittest
 
 import pytest
-from e2e.cli_world import LEASEHOLD, PATIENCE, STAMPER, Workers
-from support.process import is_alive, name_of, signal_all, tree_of, wait_for
+from e2e.cli_world import LEASEHOLD, PATIENCE, RARE_RENEWALS, STAMPER, Workers
+from support.process import is_alive, name_of, signal_all, status_of, tree_of, wait_for
 from support.user_namespace import user_namespace
 
 ROOT = os.getuid() == 0
 NOBODY = pwd.getpwnam("nobody")
 DAEMON = pwd.getpwnam("daemon")
 
+# A plain root has nothing to lose: it may have no supplementary group, and the kernel clears its capabilities when the user changes.
+RICH_ROOT = ("setpriv", "--groups=0,43219", "--inh-caps=+setuid,+setgid,+kill", "--ambient-caps=+setuid,+setgid,+kill") if ROOT else ()
+KEEPS_CAPABILITIES = "--securebits=+no_setuid_fixup"  # as in some containers
+# Writes its identity to the file $1, which appears when it is complete.
+REPORT = """{
+    cat /proc/self/status
+    printf '%s\\n' "HOME: $HOME" "USER: $USER" "LOGNAME: $LOGNAME" "secret: $LEASEHOLD_TOKEN"
+} >"$1.$$" && mv -f "$1.$$" "$1"
+"""
+PROBES = ("startup", "liveness", "readiness")
+
+
+def identity_of(user: pwd.struct_passwd) -> dict[str, list[str]]:
+    return {"Uid": [str(user.pw_uid)] * 4, "Gid": [str(user.pw_gid)] * 4,
+            "Groups": [str(group) for group in sorted(os.getgrouplist(user.pw_name, user.pw_gid))],
+            **{f"Cap{name}": ["0" * 16] for name in ("Inh", "Prm", "Eff", "Amb")},
+            "HOME": [user.pw_dir], "USER": [user.pw_name], "LOGNAME": [user.pw_name], "secret": []}
+
 
 class RunAs(Workers):
     def setUp(self) -> None:
         super().setUp()
         self.folder.chmod(0o777)
+        self.root = RICH_ROOT
+
+    def spawn(self, *arguments, **options):
+        has_own_prefix = arguments[0] != LEASEHOLD
+        return super().spawn(*(() if has_own_prefix else self.root), *arguments, **options)
+
+    def start_candidate(self, name, command, **options):
+        return super().start_candidate(name, (*self.root, *command), **options)
+
+    def leasehold(self, *arguments):
+        process = self.spawn(LEASEHOLD, *arguments, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        stdout, stderr = process.communicate(timeout=PATIENCE)
+        return subprocess.CompletedProcess(arguments, process.returncode, stdout, stderr)
 
     def says(self, user: str, script: str, *flags: str) -> list[str]:
         result = self.leasehold("run", "g", "--run-as", user, *flags, "--", "sh", "-c", script)
@@ -35,6 +68,55 @@ class RunAs(Workers):
         process = self.spawn(*prefix, LEASEHOLD, "run", "g", "--run-as", user, "--", command, stderr=open(self.folder / "stderr", "w"))
         self.assertEqual(process.wait(30), code, user)
         self.assertIn(words, (self.folder / "stderr").read_text())
+
+    def assert_reports(self, command: str, expected: dict[str, list[str]], when: str = "") -> None:
+        """Removes the report, so that the next call waits for a new one."""
+        path = self.folder / command
+        wait_for(path.exists, f"the report of the {command} {when}")
+        found = {name: value.split() for name, _, value in (line.partition(":") for line in path.read_text().splitlines())}
+        path.unlink()
+        self.assertEqual({name: found[name] for name in expected}, expected, f"the {command} {when}")
+
+    def assert_identity_of_each_command(self, *flags: str, wrapper: tuple[str, ...] = (), checker: pwd.struct_passwd = NOBODY) -> None:
+        (self.folder / "report").write_text(REPORT)
+        (self.folder / "report").chmod(0o644)
+        self.environment.update(LEASEHOLD_TOKEN="secret", USER="root", LOGNAME="root")
+        self.times = RARE_RENEWALS
+        # Without -p, the shell itself would drop an effective user that is not the real one.
+        probes = [f"--{kind}-probe=" + json.dumps({"exec": {"command": ["sh", "-p", "report", kind]}, "periodSeconds": 1, "timeoutSeconds": 600})
+                  for kind in PROBES]
+        check = ("--check=sh report check", "--check-interval=1s", "--check-failures=1000")  # a check that times out is only repeated
+        process = self.run_worker("a", *wrapper, "sh", "-pc", "sh -p report worker; exec sleep 600", cwd=self.folder,
+                                  flags=["--run-as=nobody", "--cleanup=sh report cleanup", "--cleanup-timeout=1m", *check, *probes, *flags])
+        no_new_privs = status_of(os.getpid())["NoNewPrivs"] if "--allow-new-privs" in flags else "1"
+        supervised = {**identity_of(NOBODY), "NoNewPrivs": [no_new_privs]}
+
+        self.assert_reports("cleanup", supervised, "before the first term")
+        self.assert_reports("worker", supervised, "of the first term")
+        self.assert_reports("check", identity_of(checker))
+        for kind in PROBES:
+            self.assert_reports(kind, identity_of(NOBODY), "probe")
+
+        self.spawn(LEASEHOLD, "resign", "g")
+        self.assert_reports("cleanup", supervised, "after a term")
+        self.assert_reports("worker", supervised, "of a later term")
+
+        os.kill(next(pid for pid in tree_of(process.pid) if name_of(pid) == "keeper"), signal.SIGKILL)
+        self.assert_reports("cleanup", supervised, "after a dead keeper")
+
+    @unittest.skipUnless(ROOT, "only root may change the user")
+    def test_each_command_has_the_whole_identity(self) -> None:
+        self.assert_identity_of_each_command()
+
+    @unittest.skipUnless(ROOT, "only root may change the user")
+    def test_each_command_loses_capabilities_that_the_kernel_would_keep(self) -> None:
+        self.root = (*RICH_ROOT, KEEPS_CAPABILITIES)
+        self.assert_identity_of_each_command("--allow-new-privs")
+
+    @unittest.skipUnless(ROOT, "only root may change the user")
+    def test_each_command_has_its_identity_with_warm_and_check_as(self) -> None:
+        awaits_turn = ("sh", "-pc", 'read -r turn <&"$LEASEHOLD_TURN_FD" && exec "$@"', "sh")
+        self.assert_identity_of_each_command("--warm", "--check-as=daemon", wrapper=awaits_turn, checker=DAEMON)
 
     @unittest.skipUnless(ROOT, "only root may change the user")
     def test_user_groups_and_home(self) -> None:
