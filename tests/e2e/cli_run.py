@@ -7,8 +7,8 @@ import subprocess
 import unittest
 
 import pytest
-from e2e.cli_world import KEYS, LEASEHOLD, STAMPER, Workers
-from support.process import name_of, signal_all, tree_of, wait_for
+from e2e.cli_world import KEYS, LEASEHOLD, RARE_RENEWALS, STAMPER, Workers
+from support.process import name_of, signal_all, tree_of, wait_for, whole_lines
 
 
 class Run(Workers):
@@ -21,6 +21,33 @@ class Run(Workers):
         self.assertGreater(int(token), 0)
         self.assertEqual(uid, self.lease("g")["metadata"]["uid"])
         self.assertEqual(self.lease("g")["spec"]["holderIdentity"], "", "released after the worker's end")
+
+    def assert_each_term_has_its_own_token(self, *wrapper, flags=()):
+        """The same keeper starts both terms. A cleanup gets the token of the term that has ended."""
+        self.times = RARE_RENEWALS
+        says = "echo $LEASEHOLD_FENCING_TOKEN >>"
+        process = self.run_worker("a", *wrapper, "sh", "-c", f"{says}worker; exec sleep 600", cwd=self.folder,
+                                  flags=[f"--cleanup={says}cleanup", "--cleanup-timeout=1m", *flags])
+        wait_for(lambda: whole_lines(self.folder / "worker"), "the first term")
+        self.spawn(LEASEHOLD, "resign", "g")
+        wait_for(lambda: len(whole_lines(self.folder / "worker")) == 2, "the second term")
+
+        def tokens():
+            return [e["fencing_token"] for e in self.events("a") if e["event"] == "started_leading"]
+
+        wait_for(lambda: len(tokens()) == 2, "its event")  # the worker can be faster
+        first, second = tokens()
+        self.assertLess(int(first), int(second))
+        self.assertEqual(whole_lines(self.folder / "worker"), [first, second])
+
+        self.end(process)
+        self.assertEqual(whole_lines(self.folder / "cleanup"), ["", first, second])
+
+    def test_a_later_term_has_its_own_token(self):
+        self.assert_each_term_has_its_own_token()
+
+    def test_a_later_turn_has_its_own_token(self):
+        self.assert_each_term_has_its_own_token(LEASEHOLD, "wait-turn", "--", flags=["--warm"])
 
     def test_a_crash_leaves_no_core_file(self):
         """It would contain the token. The worker keeps the limit with which `run` was started."""
