@@ -84,6 +84,16 @@ puppet_mutation(board_forgets_group_with_cmd phases dies[after_cmd-reaper_by_gro
 puppet_mutation(job_repeats_after_keeper kills begin_again_without[keeper])
 puppet_mutation(job_repeats_after_elector kills begin_again_without[elector])
 
+# A drain, a pause and a slow cleanup.
+puppet_mutation(drain_moves_deadlines phases dies[draining_after_term-keeper])
+puppet_mutation(forwarded_signal_thaws events stays_frozen[ptrace-other_signals])
+puppet_mutation(watchdog_kills_slow_cleanup events keeps_its_time[last-dead_reaper])
+
+# The identity and the token that a command gets.
+cli_mutation(cleanup_ignores_run_as run_as each_command_has_the_whole_identity)
+cli_mutation(run_as_keeps_capabilities run_as each_command_has_the_whole_identity)
+cli_mutation(later_term_keeps_first_token run a_later_term_has_its_own_token)
+
 # Proofs that the work has ended.
 puppet_mutation(keeper_sees_the_child_only kills only_after_the_last_daemon)
 puppet_mutation(keeper_adopts_no_orphans kills only_after_the_last_daemon)
