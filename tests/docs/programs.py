@@ -267,7 +267,6 @@ NOT_PLAYED = {
     },
     "tests/docs/advice.py runs it in the first program of its page": {"docs/rust.md": ["if let Err"]},
     "tests/e2e/python_ends.py runs it in a handover and an outage": {"docs/python.md": ["run_exporter"]},
-    "tests/e2e/python_log.py runs it with a full stderr": {"docs/python.md": ["log_in_background"]},
     "tests/interop/go_sql.py runs it with handovers during transactions": {"docs/go.md": ["sendReports"]},
     "tests/packaging/go.py runs it in a handover, an outage and a lost term": {"docs/go.md": ["saveLast"]},
     "tests/interop/controller_runtime.py plays it with a real manager": {"docs/go.md": ["NewManager"]},

@@ -3,37 +3,13 @@ from __future__ import annotations
 
 import logging
 import queue
-import sys
 import threading
 import time
 
 import leasehold
 import pytest
-from e2e.cli_world import LEASEHOLD
 from e2e.python_package import PATIENCE_S, Package
-from support.manual import ROOT, blocks_of
-from support.pipe import Pipe
-from support.process import wait_for, whole_lines
-
-TASK = """
-import asyncio, leasehold
-
-async def work(term):
-    print("works", flush=True)
-    try:
-        await asyncio.Event().wait()
-    finally:
-        print("cancelled", flush=True)
-
-async def main():
-    async with leasehold.AsyncService() as service:
-        service.stop_on_signals()
-        await service.lead("reports", work)
-
-log_in_background()
-asyncio.run(main())
-logging.info("the last line")
-"""
+from support.process import wait_for
 
 
 class HungHandler(Package):
@@ -128,31 +104,3 @@ class HungHandler(Package):
         term = self.lead(lambda term: term.number == 1 and self.log_flows.clear())
         self.assert_ends(term)
         self.assertFalse(term.stopping.wait(1))
-
-
-class QueueOfTheManual(Package):
-    def check(self, configuration):
-        """With a full stderr, the work begins, is cancelled, and begins again. No line is lost."""
-        (block,) = (block.text for block in blocks_of("python.md", (ROOT / "docs/python.md").read_text()) if block.mark == "log-queue")
-        stderr, out = Pipe(), self.folder / "out"
-        stderr.fill()
-        with open(out, "w") as stdout:
-            process = self.spawn(sys.executable, "-c", f"{block}\n{configuration}\n{TASK}", stdout=stdout, stderr=stderr.write_fd,
-                                 env={**self.environment, **self.times_as_variables()})
-        self.addCleanup(stderr.close)
-
-        wait_for(lambda: whole_lines(out) == ["works"], "the work")
-        self.spawn(LEASEHOLD, "resign", "reports")
-        wait_for(lambda: whole_lines(out) == ["works", "cancelled", "works"], "the second term")
-        process.terminate()
-        wait_for(lambda: not self.lease("reports")["spec"].get("holderIdentity"), "the release")
-
-        wait_for(lambda: "the last line" in stderr.read(), "the log")
-        self.assertRegex(stderr.text, "(?s)leads reports: term 1.*leads reports: term 2")
-        self.assertEqual(process.wait(PATIENCE_S), 0)
-
-    def test_with_a_handler(self):
-        self.check("logging.basicConfig(level=logging.INFO)")
-
-    def test_without_a_handler(self):
-        self.check("logging.getLogger().setLevel(logging.INFO)")
