@@ -46,6 +46,21 @@ extension = flask_apscheduler.APScheduler(app=flask.Flask(__name__))
 def task(name, end):
     print(name, "with token", token, end=end)
 """
+# After a freeze, the scheduler's thread can run before that of the work. Here it always does.
+LATE_SHUTDOWN = """
+import queue
+from apscheduler import events
+from apscheduler.schedulers.background import BackgroundScheduler
+
+def shutdown(scheduler, original=BackgroundScheduler.shutdown):
+    ended = queue.Queue()
+    scheduler.add_listener(ended.put, events.EVENT_JOB_EXECUTED | events.EVENT_JOB_ERROR)
+    ended.get()  # this job may have begun in the term
+    print(f"a late job has raised {ended.get().exception!r}")
+    original(scheduler)
+
+BackgroundScheduler.shutdown = shutdown
+"""
 IN_POOL = """
         with concurrent.futures.ProcessPoolExecutor(1, multiprocessing.get_context("forkserver")) as pool:  # the default of Python 3.14
             print("a report with token", pool.submit(int, term.token).result())
@@ -147,9 +162,22 @@ class Application(World):
 class APScheduler(Application):
     group = "reports"
 
+    def log(self, name: str) -> str:
+        """Without the traceback of a job that is due just when the term ends."""
+        return re.sub(r"Traceback.*\n( .*\n)+\S*TermEnded: .*\n", "", super().log(name))
+
     def test_whole_life(self) -> None:
         self.write("main.py", recipe("BackgroundScheduler"))
         self.whole_life("main.py")
+
+    def test_no_job_works_after_the_term(self) -> None:
+        self.write("main.py", LATE_SHUTDOWN + recipe("BackgroundScheduler"))
+        process = self.start("main", "main.py")
+        self.works("main")
+        self.take_over(self.group)
+        wait_for(lambda: "a late job" in self.log("main"), lambda: f"a late job:\n{self.log('main')}")
+        self.assertIn("a late job has raised TermEnded", self.log("main"))
+        self.ends("main", process)
 
     def test_tasks_of_flask(self) -> None:
         copy = textwrap.indent("globals().update(token=term.token)  # tells the terms apart\n" + recipe("get_jobs"), "    ")
