@@ -10,12 +10,17 @@ import pytest
 from compilers import Missing, build
 from e2e.bindings import LIBRARY
 from e2e.cli_world import PATIENCE, World
-from programs import PLAYED, Program, find
+from programs import CRATE, PLAYED, Program, find
 from support.process import wait_for
 
 IDLE_WITH_PERIOD = r"leasehold_service_idle\((\w+), ([1-9]\w*)\)"
 # The work fails once, when the test has created the file `fails`.
 FAILING_WORK = """if std::fs::remove_file("fails").is_ok() { return Err(std::io::Error::other("a step has failed")); } \\g<0>"""
+# The step blocks until the term has ended, and several ticks are missed.
+BLOCKING_WORK = """println!("a step begins");
+    if !term.is_valid() { std::process::exit(3) }
+    while term.is_valid() { std::thread::sleep(Duration::from_millis(20)) }
+    std::thread::sleep(Duration::from_millis(300))"""
 
 
 class Changed(World):
@@ -51,6 +56,16 @@ class Changed(World):
         self.start(Program("docs/members.md", "leasehold_roster_open", "c"))
         for resource in ("leases", "pods"):
             wait_for(lambda resource=resource: re.search(f"forbids .*{resource}", self.output()), lambda: f"a warning in {self.output()!r}")
+
+    def test_rust_example_makes_up_for_no_tick_after_its_term(self) -> None:
+        self.start_dev()
+        process = self.start(Program(CRATE + "examples/service.rs", "", "rust", ((r'println!\("work.*\)', BLOCKING_WORK),)))
+        wait_for(lambda: "a step begins" in self.output(), "the work")
+        self.take_over("example")
+        wait_for(lambda: "stop_work" in self.output() or process.poll(), "the end of the term")
+
+        process.terminate()
+        self.assertEqual((process.wait(PATIENCE), self.output().count("a step begins")), (0, 1), self.output())
 
     def test_rust_tries_again_after_an_error(self) -> None:
         """The lock cannot be released at the error, so the group could not close."""

@@ -6,7 +6,7 @@ use std::time::{Duration, SystemTime};
 
 use leasehold::{Service, Settings, Term};
 
-/// The work of one term. It is cancelled at an `.await` when the term ends.
+/// The work of one term. When the term ends, it is cancelled at an `.await` that has to wait.
 async fn work(term: Term) {
     let mut pieces = tokio::time::interval(Duration::from_millis(50));
     loop {
@@ -14,6 +14,7 @@ async fn work(term: Term) {
         let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
         // Send the token with each write: a store that compares numbers rejects a write that arrives after a later term has begun.
         println!("work {} {}", now.as_nanos(), term.token());
+        tokio::task::yield_now().await; // a missed tick does not wait, so the work could not be cancelled there
     }
 }
 

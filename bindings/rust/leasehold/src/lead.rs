@@ -35,9 +35,10 @@ impl Group {
     /// Runs `work` when this process leads, and cancels it as soon as it must stop. **When `work` returns, this process leaves the election**: to
     /// stay in it, let `work` run until it is cancelled, or use `lead_each_term()` of the feature `tokio`.
     ///
-    /// - If the term ends, the future of `work` is dropped, which cancels it at its next `.await`. This process then campaigns again, and `work` is
-    ///   called again in the next term.
-    /// - If `work` returns, `lead()` returns its result.
+    /// - If the term ends, the future of `work` is dropped, which cancels it at its next `.await` that has to wait. This process then campaigns
+    ///   again, and `work` is called again in the next term.
+    /// - The `.await` of a missed tick or a queued message does not wait. In such a loop, await your runtime's `yield_now()` after each step.
+    /// - If `work` returns, `lead()` returns its result, even if the term has ended. So a loop `while term.is_valid()` needs `lead_each_term()`.
     /// - If the group or the service is closed, `lead()` returns `None`.
     ///
     /// After that, or if this future is dropped, this process leaves the election and releases the lock.
@@ -59,6 +60,7 @@ impl Group {
     ///     .lead(|term| async move {
     ///         loop {
     ///             report(term.token()).await;
+    ///             tokio::task::yield_now().await;
     ///         }
     ///     })
     ///     .await
@@ -100,8 +102,9 @@ impl Group {
     ///     .lead_gracefully(|term| async move {
     ///         loop {
     ///             tokio::select! {
-    ///                 () = next_report() => (),
+    ///                 biased; // otherwise another report could begin after the request to stop
     ///                 () = term.stopping() => return save().await,
+    ///                 () = next_report() => (),
     ///             }
     ///         }
     ///     })
@@ -142,8 +145,9 @@ impl Group {
     ///     .lead_each_term(|term| async move {
     ///         loop {
     ///             tokio::select! {
-    ///                 done = next_report() => done?,
+    ///                 biased; // otherwise another report could begin after the request to stop
     ///                 () = term.stopping() => return save().await,
+    ///                 done = next_report() => done?,
     ///             }
     ///         }
     ///     })
