@@ -41,7 +41,7 @@ class EventKind(enum.IntEnum):
 
 
 class TermEnded(Exception):
-    """The term is over: another process may lead now."""
+    """The term is over: another process may lead now. `except Exception` catches this, too, but the work must not continue."""
 
     _election: Optional[tuple[int, str]] = None  # of the term whose check() has raised it; plain values, so that it can be pickled
 
@@ -145,7 +145,9 @@ class Term:
         return current is not None and current.number == self.number
 
     def check(self) -> int:
-        """Returns the fencing token, or raises TermEnded if the work must stop."""
+        """Returns the fencing token, or raises TermEnded if the work must stop.
+
+        `except Exception` also catches TermEnded. If a loop continues after errors, call check() again in that handler."""
         if not self.is_valid():
             raise self._end()
         return self.token
