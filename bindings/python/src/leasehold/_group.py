@@ -5,9 +5,10 @@ import ctypes
 import dataclasses
 import datetime
 import enum
+import sys
 from typing import TYPE_CHECKING, Optional, Union
 
-from . import _errors, _host, _native
+from . import _checks, _errors, _host, _native
 from ._members import Member, Roster
 
 if TYPE_CHECKING:
@@ -55,6 +56,7 @@ class Group:
         # It outlives the service, since another thread may be in is_leading() while the service is closed. None: see _abandon().
         self._handle: Optional[_native.Handle] = _native.Handle(handle, self._library.group_unref)
         self._kills_if_late = False
+        self._failed_checks: dict[int, _checks.FailedChecks] = {}  # by term, while lead() runs its work
         self.name = name
         self.identity: str = self._library.group_identity(handle).decode()
 
@@ -147,8 +149,11 @@ class Term:
     def check(self) -> int:
         """Returns the fencing token, or raises TermEnded if the work must stop.
 
-        `except Exception` also catches TermEnded. If a loop continues after errors, call check() again in that handler."""
+        `except Exception` also catches TermEnded. If a loop continues after errors, call check() again in that handler. The tenth
+        failure in one task or thread of the work logs a warning, once in a term."""
         if not self.is_valid():
+            if failed := self.group._failed_checks.get(self.number):
+                failed.add(sys._getframe().f_back)
             raise self._end()
         return self.token
 
