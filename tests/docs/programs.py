@@ -265,6 +265,7 @@ NOT_PLAYED = {
     "tests/docs/frameworks.py runs it with its framework": {
         "docs/python.md": ["def lead(", "lead\n\nThread(", "worker_ready", "test_child", "get_jobs"],
     },
+    "tests/docs/consumers.py plays it with Redis": {"docs/consumers.md": ["None:\n    with open_queue", "read_queue", "async fn", "func consume"]},
     "tests/docs/advice.py runs it in the first program of its page": {"docs/rust.md": ["if let Err"]},
     "tests/e2e/python_ends.py runs it in a handover and an outage": {"docs/python.md": ["run_exporter"]},
     "tests/interop/go_sql.py runs it with handovers during transactions": {"docs/go.md": ["sendReports"]},

@@ -1,0 +1,263 @@
+#!/usr/bin/env python3
+"""Plays the blocks of docs/consumers.md with a stream of a real Redis: `consumers.py [WORD...]`. TEST_BUILD names the build.
+
+The WORDs choose the cases whose name contains all of them. The programs of consumer_frames/ surround the blocks. The process `first` leads, and
+`second` stands by. Both append what they do to one journal, so the judge needs no clock. The text of a message says what happens to it:
+
+    poison    its step always fails
+    blocks    in `first`, its step blocks until the term has ended, and a little longer, so that a cancellation can arrive
+    waits     the same, but the step can be cancelled
+    fails     as `blocks`, and then the step fails
+    hangs     in `first`, only a cancellation ends its step
+    late      in `first`, it arrives just after the term has ended
+
+Any other step succeeds. The steps of `second` wait for the file `gate`, so that `first` still finds a backlog after a freeze.
+"""
+from __future__ import annotations
+
+import concurrent.futures
+import dataclasses
+import pathlib
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+from collections.abc import Callable, Iterator
+
+from cases import CORES
+from compilers import Missing, build
+from e2e.bindings import LIBRARY
+from e2e.cli_world import LEASEHOLD, PATIENCE, World
+from programs import Program
+from run import ROOT
+from support.process import wait_for, whole_lines
+from support.skips import SKIPPED, may_skip, skip
+
+REDIS = shutil.which("redis-check-rdb")  # Debian's redis-server is a link to this program, in a package that would start a server
+AT_ONCE = 32  # the cases mostly wait for a lease
+STARTING = threading.Semaphore(2 * CORES)  # more starts at once would delay the renewals of the others
+PLANNED = ("TERM", "resign")
+# The standby leads only after a release. A leader that has resigned campaigns again after the retry period. Other faults get the default lease.
+PLANNED_TIMES = {"LEASEHOLD_LEASE_DURATION": "10m", "LEASEHOLD_RENEW_INTERVAL": "2s", "LEASEHOLD_RETRY_PERIOD": "10s"}
+USUAL = ["good", "poison", "", "good"]
+BACKLOG = 10 * USUAL
+BLOCKS = {"threads": ("None:\n    with open_queue", "python", "py"), "asyncio": ("read_queue", "python", "py"),
+          "rust": ("async fn", "rust", "rs"), "go": ("func consume", "go", "go")}
+
+LOST = "a message is lost"
+SET_ASIDE = "a good message is set aside"
+BESIDE = "a step begins beside the next leader"
+LATE = "a step begins after the term"
+REPEATED = "a planned handover repeats a finished message"
+INTERRUPTED = "a planned handover interrupts a step or the clean-up"
+STILL_OPEN = "the next leader begins before the consumer is closed"
+
+
+@dataclasses.dataclass(frozen=True)
+class Case:
+    block: str
+    fault: str
+    message: str  # that the fault meets; "idle": none
+    edits: tuple[tuple[str, str], ...] = ()  # make the block wrong,
+    finding: str = ""  # and the judge must say this
+
+    def __str__(self) -> str:
+        return f"{self.block}, {self.fault}, {self.message}" + (f", wrong ({self.finding})" if self.edits else "")
+
+    def program(self) -> Program:
+        words, language, suffix = BLOCKS[self.block]
+        return Program("docs/consumers.md", words, language, self.edits, (ROOT / f"tests/docs/consumer_frames/main.{suffix}.in").read_text())
+
+
+NO_SECOND_CHECK = ((r"term.check\(\)  #.*", ""),)
+NO_TASK = ((r"(?s)task = .*", "await read_queue(term)"),)
+NO_CHECK_AFTER_THE_WAIT = ((r"if !term.is_valid\(\) \{", "if false {"),)
+CASES = [
+    *(Case(block, "outage", "hangs") for block in ("asyncio", "rust", "go")),
+    *(Case(block, fault, message) for fault in ("freeze", "outage", "resign", "TERM") for message in ("blocks", "waits", "fails", "late", "idle")
+      for block in BLOCKS if (block, message) != ("threads", "waits")),
+
+    Case("rust", "freeze", "late", NO_CHECK_AFTER_THE_WAIT, BESIDE),
+    Case("rust", "TERM", "late", NO_CHECK_AFTER_THE_WAIT, LATE),
+    Case("threads", "TERM", "late", NO_SECOND_CHECK, SET_ASIDE),
+    Case("threads", "TERM", "fails", ((r"term.check\(\)  #.*\n +", "if term.is_valid(): "),), LOST),
+    Case("threads", "TERM", "idle", ((r"with open_queue\(\) as queue", "if queue := open_queue().__enter__()"),), STILL_OPEN),
+    Case("asyncio", "TERM", "fails", NO_SECOND_CHECK, SET_ASIDE),
+    Case("asyncio", "TERM", "waits", NO_TASK, INTERRUPTED),
+    Case("asyncio", "TERM", "late", NO_TASK, INTERRUPTED),
+    Case("go", "TERM", "blocks", ((r"untilExpiry\(ctx, term\)", "ctx"),), REPEATED),
+]
+
+
+class Finding(AssertionError):
+    """The journal shows a fault of the block."""
+
+
+def findings(case: Case, messages: dict[str, str], journal: list[str]) -> Iterator[str]:
+    """`messages`: the text for each ID."""
+    planned = case.fault in PLANNED
+    closes_in_time = case.fault != "freeze" and case.message != "hangs"
+    finished, set_aside, consumers = set(), set(), set()
+    leader = held = None
+    for who, what, message in map(str.split, journal):
+        if what == "opens":
+            if consumers and closes_in_time:
+                yield STILL_OPEN
+            consumers.add(who)
+            leader, held = who, None
+        elif what == "holds":
+            held = message
+        elif what == "begins" and who != leader:
+            yield BESIDE
+        elif what == "begins" and held:
+            yield LATE
+        elif what == "finishes":
+            if planned and message in finished:
+                yield REPEATED
+            finished.add(message)
+        elif what == "sets_aside":
+            if messages[message] != "poison":
+                yield SET_ASIDE
+            set_aside.add(message)
+        elif what == "acknowledges" and message not in finished | set_aside:
+            yield LOST
+        elif what == "is_interrupted" and planned:
+            yield INTERRUPTED
+        elif what == "closes":
+            must_finish = planned and messages.get(held) in ("blocks", "waits")
+            if must_finish and held not in finished:
+                yield INTERRUPTED
+            consumers.remove(who)
+
+
+class Play(World):
+    is_timed = True
+
+    def __init__(self, case: Case, command: list[object]) -> None:
+        super().__init__()
+        self.case, self.command = case, command
+        self.messages: dict[str, str] = {}
+
+    def start(self, name: str, *command: object, **options: object) -> subprocess.Popen[bytes]:
+        with open(self.folder / f"{name}.log", "w") as log:
+            process = self.spawn(*command, **{"cwd": self.folder, "stdout": log, "stderr": log, **options})
+        self.addCleanup(process.kill)
+        return process
+
+    def start_consumer(self, name: str) -> subprocess.Popen[bytes]:
+        variables = {**self.environment, **(PLANNED_TIMES if self.case.fault in PLANNED else {}), "LEASEHOLD_IDENTITY": name, "LEASEHOLD_TOKEN": name,
+                     "LD_LIBRARY_PATH": str(LIBRARY), "PYTHONPATH": str(ROOT / "bindings/python/src"), "PYTHONDONTWRITEBYTECODE": "1"}
+        with open(self.folder / "journal.log", "a") as journal:
+            return self.start(name, *self.command, stdout=journal, env=variables)
+
+    def redis(self, *commands: str) -> list[str]:
+        return subprocess.run(["redis-cli", "-s", "redis"], cwd=self.folder, input="\n".join(commands), capture_output=True, text=True,
+                              timeout=PATIENCE, check=False).stdout.split()
+
+    def send(self, texts: list[str]) -> None:
+        self.messages.update(zip(self.redis(*(f'xadd queue * text "{text}"' for text in texts)), texts, strict=True))
+
+    def judge_until(self, condition: Callable[[list[str]], bool], what: str) -> None:
+        def holds() -> bool:
+            journal = whole_lines(self.folder / "journal.log")
+            for finding in findings(self.case, self.messages, journal):
+                raise Finding(finding)
+            return condition(journal)
+
+        wait_for(holds, what, every_s=0.2)
+
+    def sees(self, words: str) -> None:
+        self.judge_until(lambda journal: any(line.startswith(words) for line in journal), f"`{words}`")
+
+    def drains(self) -> None:
+        self.judge_until(lambda journal: {line.split()[2] for line in journal if "acknowledges" in line} == set(self.messages), "all acknowledgements")
+        self.assertEqual(self.redis("xpending queue all"), ["0"])
+
+    def start_all(self) -> None:
+        """Returns when the leader is ready for the fault."""
+        self.start_dev()
+        self.start("redis", "redis-server", "--port", "0", "--unixsocket", "redis", "--save", "", executable=REDIS)
+        wait_for(lambda: self.redis("xgroup create queue all 0 mkstream") == ["OK"], "Redis", every_s=0.2)
+        idle = self.case.message == "idle"
+        self.send(USUAL if idle else [*USUAL, self.case.message, *BACKLOG])
+
+        self.first = self.start_consumer("first")
+        if idle:
+            self.drains()
+        else:
+            self.sees("first holds")
+
+        self.fault(action="delay", ms=1, token="second")  # only to count its requests
+        self.second = self.start_consumer("second")
+        wait_for(lambda: self.request("GET", "/leasehold/faults")["rules"][0]["hits"], "the standby", every_s=0.2)
+
+    def play(self) -> None:
+        with STARTING:
+            self.start_all()
+        faults = {"TERM": self.first.terminate,
+                  "resign": lambda: self.start("resign", LEASEHOLD, "resign", "reports"),
+                  "outage": lambda: self.fault(action="refuse", code=503, token="first"),
+                  "freeze": lambda: self.first.send_signal(signal.SIGSTOP)}
+        faults[self.case.fault]()
+        self.sees("second opens")
+        self.send(USUAL)
+        self.sees("second begins")
+
+        self.first.send_signal(signal.SIGCONT)
+        self.sees("first closes")
+        self.request("DELETE", "/leasehold/faults")
+        (self.folder / "gate").touch()
+        self.drains()
+        self.second.terminate()
+        self.assertEqual(self.second.wait(PATIENCE), 0)
+
+        if self.case.fault != "TERM":  # the first process must still be a candidate
+            self.send(USUAL)
+            self.drains()
+            self.first.terminate()
+        self.assertEqual(self.first.wait(PATIENCE), 0)
+        self.drains()
+
+    def failure(self) -> str:
+        self.setUp()
+        try:
+            self.play()
+            self.assertFalse(self.case.finding, "the judge has found nothing")
+            return ""
+        except (AssertionError, OSError, subprocess.TimeoutExpired) as error:
+            if isinstance(error, Finding) and str(error) == self.case.finding:
+                return ""
+            return "\n".join([f"{self.case}: {error}", *(f"-- {log.name}\n{log.read_text()}" for log in self.folder.glob("*.log"))])
+        finally:
+            self.doCleanups()
+
+
+def main(folder: pathlib.Path) -> int:
+    chosen = [case for case in CASES if all(word in str(case) for word in sys.argv[1:])]
+    if not chosen:
+        sys.exit(f"no case has all of {sys.argv[1:]} in its name")
+    if not REDIS:
+        skip("Redis is not installed; install Debian's package redis-tools")
+    with concurrent.futures.ThreadPoolExecutor(CORES) as pool:
+        builds = {program: pool.submit(build, program, folder / str(number)) for number, program in enumerate({case.program() for case in chosen})}
+
+    plays, failed = [], []
+    for case in chosen:
+        try:
+            plays.append(Play(case, builds[case.program()].result()))
+        except Missing as missing:
+            if not may_skip(f"docs/consumers.py: {case}", str(missing)):
+                failed.append(f"{case}: not played")
+    with concurrent.futures.ThreadPoolExecutor(AT_ONCE) as pool:
+        failed += filter(None, pool.map(Play.failure, plays))
+    print(*(f"FAILED: {line}" for line in failed), f"{len(plays)} cases, {len(chosen) - len(plays)} skipped, {len(failed)} failures", sep="\n")
+    if failed:
+        return 1
+    return 0 if plays else SKIPPED
+
+
+if __name__ == "__main__":
+    with tempfile.TemporaryDirectory(prefix="leasehold-consumers-") as scratch:
+        sys.exit(main(pathlib.Path(scratch)))
