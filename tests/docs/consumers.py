@@ -10,6 +10,7 @@ The WORDs choose the cases whose name contains all of them. The programs of cons
     fails     as `blocks`, and then the step fails
     hangs     in `first`, only a cancellation ends its step
     late      in `first`, it arrives just after the term has ended
+    timeout   as `late`, but the client reports an error instead, as it can after a freeze
 
 Any other step succeeds. The steps of `second` wait for the file `gate`, so that `first` still finds a backlog after a freeze.
 """
@@ -71,18 +72,19 @@ class Case:
         return Program("docs/consumers.md", words, language, self.edits, (ROOT / f"tests/docs/consumer_frames/main.{suffix}.in").read_text())
 
 
-NO_SECOND_CHECK = ((r"term.check\(\)  #.*", ""),)
+NO_SECOND_CHECK = ((r"term.check\(\)\n +", ""),)
 NO_TASK = ((r"(?s)task = .*", "await read_queue(term)"),)
 NO_CHECK_AFTER_THE_WAIT = ((r"if !term.is_valid\(\) \{", "if false {"),)
 CASES = [
     *(Case(block, "outage", "hangs") for block in ("asyncio", "rust", "go")),
+    *(Case(block, fault, "timeout") for fault in ("freeze", "TERM") for block in BLOCKS),
     *(Case(block, fault, message) for fault in ("freeze", "outage", "resign", "TERM") for message in ("blocks", "waits", "fails", "late", "idle")
       for block in BLOCKS if (block, message) != ("threads", "waits")),
 
     Case("rust", "freeze", "late", NO_CHECK_AFTER_THE_WAIT, BESIDE),
     Case("rust", "TERM", "late", NO_CHECK_AFTER_THE_WAIT, LATE),
     Case("threads", "TERM", "late", NO_SECOND_CHECK, SET_ASIDE),
-    Case("threads", "TERM", "fails", ((r"term.check\(\)  #.*\n +", "if term.is_valid(): "),), LOST),
+    Case("threads", "TERM", "fails", ((r"term.check\(\)\n +", "if term.is_valid(): "),), LOST),
     Case("threads", "TERM", "idle", ((r"with open_queue\(\) as queue", "if queue := open_queue().__enter__()"),), STILL_OPEN),
     Case("asyncio", "TERM", "fails", NO_SECOND_CHECK, SET_ASIDE),
     Case("asyncio", "TERM", "waits", NO_TASK, INTERRUPTED),
