@@ -30,6 +30,9 @@ def commands_of(text: str) -> str:
 
 
 def continues_after_a_failure(commands: str) -> bool:
+    """Two groups keep the status of their command: one explains its failure, and the other skips it for an empty list."""
+    commands = re.sub(r"\{ ([^{};\n]*) \|\| \{ echo ''; false; \}; \}", r"\1", commands)
+    commands = re.sub(r"\{ \[ -z '' \] \|\| ([^{};\n]*); \}", r"\1", commands)
     return bool(CHANGE.search(commands) and re.search(r"\n|;|\|\|", commands))
 
 

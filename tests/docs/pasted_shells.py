@@ -110,3 +110,13 @@ FAULTY = (  # in the order of the rules
 @pytest.mark.parametrize(("block", "fault"), list(zip(FAULTY, RULES, strict=True)))
 def test_a_rule_finds_its_fault(block: str, fault: str) -> None:
     assert faults_of(block) == [fault]
+
+
+@pytest.mark.parametrize(("group", "stops"), [
+    ('{ grep -q shop app.yaml || { echo "no shop"; false; }; }', True),
+    ('{ grep -q shop app.yaml || { echo "no shop"; }; }', False),
+    ('{ [ -z "$pod" ] || kubectl wait pod "$pod" --for=delete; }', True),
+    ('{ [ -z "$pod" ] || kubectl wait pod "$pod" --for=delete || true; }', False),
+])
+def test_a_group_must_keep_the_status_of_its_command(group: str, stops: bool) -> None:
+    assert (not faults_of(f"{group} &&\n  kubectl apply -f app.yaml")) == stops
