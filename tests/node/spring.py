@@ -54,7 +54,6 @@ class Shop(Application):
         """Runs original.yaml with these further fields. The images after 1.0 have this jar."""
         super().__init__(place)
         self.guide = Page(place, spring_projects.PAGE)
-        self.install_kubectl()
 
         objects = place.parsed((EXAMPLE / "original.yaml").read_text())
         self.others, self.deployment = objects[:-1], objects[-1]
@@ -68,13 +67,6 @@ class Shop(Application):
         self.client.ended.set()
 
     # ---- the reader's files ----
-
-    def install_kubectl(self) -> None:
-        """xargs does not find the shell function of Page."""
-        node, file = self.place.node, self.guide.folder / "bin/kubectl"
-        file.parent.mkdir()
-        file.write_text(f'#!/bin/sh\nexec {node.programs}/kubectl --cache-dir={node.folder}/kube-cache --namespace={self.place.name} "$@"\n')
-        file.chmod(0o755)
 
     def as_in_image(self, jar: pathlib.Path) -> None:
         java = pathlib.Path(shutil.which("java") or "java").resolve()
@@ -167,7 +159,7 @@ def refuse_three_replicas(shop: Shop) -> None:
     shop.choose("1.1", 3)
     done = shop.guide.run(*shop.guide.fences("5. Switch", "sh"))
     shop.ensure_never_two()
-    ensure(done.returncode != 0 and not done.stdout, f"the switch accepts three replicas: {done.stdout}")
+    ensure(done.returncode != 0 and "needs replicas: 1" in done.stdout, f"the switch accepts three replicas: {done.stdout}")
 
 
 def fail_to_switch(shop: Shop) -> None:
