@@ -22,6 +22,7 @@ import laptop
 import live_pod
 import outlive
 import stranded
+import switches
 import updates
 from applied import applied_deployment, applied_stateful_set
 from camel import camel_rollout
@@ -356,7 +357,7 @@ def all_stories() -> dict[str, Story]:
     def by_name(tests: tuple[Test, ...]) -> dict[str, Story]:
         return {test.__name__: test for test in tests}
     return {**by_name(LONG_TESTS), **by_name(laptop.TESTS), **by_name(updates.TESTS), **chart.stories(), **clients.stories(), **by_name(live_pod.TESTS),
-            **by_name(stranded.TESTS), **by_name(TESTS), **outlive.stories()}
+            **by_name(stranded.TESTS), **by_name(switches.TESTS), **by_name(TESTS), **outlive.stories()}
 
 
 def named(stories: list[Played], *beginnings: str) -> list[Played]:
