@@ -67,7 +67,7 @@ TESTS = {
     "supervisor": [*units("supervisor", last=("tree",), without=("freeze", "machine")), Test("tests/test_supervisor_machine"),
                    Test("tests/unit/cli/test_cli_log_event", only_for="log_event signals"),
                    Test("tests/unit/supervisor/test_supervisor_freeze", only_for="freeze cgroup tree"),
-                   *(Test("supervisor_puppet", pytest=f"tests/e2e/supervisor_{name}.py") for name in ("deadlines", "kills", "leftovers", "phases")),
+                   *(Test("supervisor_puppet", pytest=f"tests/e2e/supervisor_{name}.py") for name in ("deadlines", "events", "kills", "leftovers", "phases")),
                    *cli(run="", cleanup=f"{KEEPER} reaper watchdog", warm=f"{KEEPER} spawn", run_as="user spawn reaper tether",
                         inherited="spawn priority reaper", reach="keeper_orders reach sweep tree", seccomp="filter platform reaper user")],
     "cli/run": [*(Test(f"tests/unit/cli/test_cli_{name}") for name in ("hung_writes", "lease_set", "log_event", "run_config", "vitals")),

@@ -23,6 +23,10 @@ if(NOT LEASEHOLD_SANITIZE AND NOT LEASEHOLD_COVERAGE)
   add_test(NAME docs/full_stderr COMMAND ${pytest} ${CMAKE_CURRENT_SOURCE_DIR}/full_stderr.py)
   set_tests_properties(docs/full_stderr PROPERTIES TIMEOUT 600 LABELS "docs;timed;packages" RUN_SERIAL ON
     ENVIRONMENT "CC=${CMAKE_C_COMPILER};CXX=${CMAKE_CXX_COMPILER}")
+  add_test(NAME docs/virtual_address COMMAND ${pytest} ${CMAKE_CURRENT_SOURCE_DIR}/virtual_address.py)
+  set_tests_properties(docs/virtual_address PROPERTIES TIMEOUT 600 LABELS "docs;timed;packages" SKIP_RETURN_CODE 77)
+  add_test(NAME docs/standards COMMAND ${pytest} ${CMAKE_CURRENT_SOURCE_DIR}/standards.py)
+  set_tests_properties(docs/standards PROPERTIES TIMEOUT 600 LABELS "docs;packages" ENVIRONMENT "CC=${CMAKE_C_COMPILER}")
   add_test(NAME docs/frameworks COMMAND ${pytest} ${CMAKE_CURRENT_SOURCE_DIR}/frameworks.py)
   set_tests_properties(docs/frameworks PROPERTIES TIMEOUT 1200 LABELS "docs;packages")
   set_tests_properties(docs/handover docs/frameworks PROPERTIES RESOURCE_LOCK frameworks) # both install into one folder
