@@ -36,7 +36,15 @@ from interop.realserver import REPOSITORY
 from node import Node
 from page import Page
 from place import PATIENCE_S, Change, Object, Place, container_of, ensure, now, pod_of, start
-from preflight import preflight_of_a_converted_workload, preflight_stops_a_conversion, preflight_with_helm3, preflight_with_helm4, way_back, without_a_manifest
+from preflight import (
+    preflight_judge,
+    preflight_of_a_converted_workload,
+    preflight_stops_a_conversion,
+    preflight_with_helm3,
+    preflight_with_helm4,
+    way_back,
+    without_a_manifest,
+)
 from prometheus_server import Prometheus
 from serving import serving
 from spring import spring_kotlin_without_history, spring_life
@@ -346,7 +354,8 @@ LONG_TESTS: tuple[Test, ...] = (spring_life, celery_beat, guides, alerts, alerts
                                 hardened_with_kill, hardened_without_kill, preflight_stops_a_conversion, preflight_of_a_converted_workload, way_back,
                                 preflight_with_helm3, preflight_with_helm4, without_a_manifest, serving, spring_kotlin_without_history)
 TESTS: tuple[Test, ...] = (fast_failover, zone, service, sidecar, sidecar_contrib, sidecar_check, owned_lease, rollout, crash_release, removal, stop_signal, one_of,
-                           slots, configmap, pod_age, kubeconfigs, cron_job_is_replaced, cron_job_fails, cron_job_is_interrupted, hung_webhook)
+                           slots, configmap, pod_age, kubeconfigs, cron_job_is_replaced, cron_job_fails, cron_job_is_interrupted, hung_webhook,
+                           preflight_judge)
 
 
 # ---- the run --------------------------------------------------------------------------------------------------------

@@ -6,8 +6,12 @@ from __future__ import annotations
 
 import contextlib
 import json
+import os
+import pathlib
 import re
+import signal
 import subprocess
+import time
 from collections.abc import Iterator
 
 from guides import assert_removal_stops, await_only_ready_pods
@@ -16,11 +20,12 @@ from interop.realserver import REPOSITORY
 from page import PATIENCE_S, Page
 from place import Object, Place, container_of, ensure, now, pod_of
 from support.process import wait_for
-from website import Client
+from website import Client, SerialClient
 
 POD = "reports-leasehold-preflight"
 SERVICE = "\n---\n{apiVersion: v1, kind: Service, metadata: {name: reports}, spec: {selector: {app: reports}, ports: [{port: 80, targetPort: 8080}]}}\n"
 SERVER = "echo 1 >/dev/shm/index.html && httpd -p 8080 -h /dev/shm && exec stamper /data/$(hostname)"
+ANSWER_S = 20
 OF_THE_NODE = {"memory", "priority", "freezer", "platform"}  # the warnings that only the cluster's admin can end
 OF_THE_TEST = {"latency", "tls"}  # its server is busy, and has a certificate for two days
 # Users' scripts check without --live: by a dry run of the first step, and by the Pod that `preflight` prints.
@@ -79,7 +84,7 @@ class Reader:
         else:
             place.kubectl("apply", "-f", self.page.folder / "app.yaml")
         place.rolled_out(patience_s=PATIENCE_S)
-        self.client = Client(place.get("api/v1", "services/reports")["spec"]["clusterIP"], limit_s=20)
+        self.client = Client(place.get("api/v1", "services/reports")["spec"]["clusterIP"], limit_s=ANSWER_S)
 
     def add_server(self, deployment: Object) -> None:
         """As in many charts, a copy in an emptyDir covers a file of the image."""
@@ -102,11 +107,9 @@ class Reader:
             (chart / f"templates/{one['kind']}.yaml").write_text("".join(f"{key}: {json.dumps(value)}\n" for key, value in one.items()))
         self.page.play_fence("helm install -n shop reports ./chart", None)
 
-    def await_answers(self) -> float:
-        """Returns a time from which the Service answers."""
+    def await_answers(self) -> None:
         since = now()
         wait_for(lambda: any(request.version for request in self.client.done if request.sent > since), "the Service to answer", PATIENCE_S, 0.5)
-        return now()
 
     def state(self) -> dict[str, str]:
         """The version of each object of the namespace, but for the Lease, which its leader renews."""
@@ -116,12 +119,17 @@ class Reader:
 
     @contextlib.contextmanager
     def undisturbed(self) -> Iterator[None]:
-        since, before = self.await_answers(), self.state()
+        """No request fails, and no object changes. A late answer is no failure."""
+        self.await_answers()
+        self.client.finish()
+
+        before, judge = self.state(), SerialClient(self.client.address, PATIENCE_S)
         try:
             yield
         finally:
-            self.client.ended.set()
-        requests = [request for request in self.client.done if request.sent > since]
+            judge.finish()
+
+        requests = judge.done
         ensure(requests and all(request.version for request in requests), f"requests have failed: {[one for one in requests if not one.version]}")
         ensure(self.state() == before, f"{before} has become {self.state()}")
         print(f"     {self.place.name}: none of {len(requests)} requests has failed", flush=True)
@@ -189,6 +197,35 @@ def assert_dry_run_stops(reader: Reader) -> None:
 
 def assert_healthy(findings: str) -> None:
     ensure("ok    preflight" in findings and set(re.findall(r"(?m)^warn  (\w+)", findings)) <= OF_THE_NODE | OF_THE_TEST, findings)
+
+
+def preflight_judge(place: Place) -> None:
+    """Reader.undisturbed() accepts a server that stalls, as on a busy node. It rejects one that ends, although no object changes."""
+    reader = Reader(place)
+    [pod] = place.names()
+    reader.client.ended.set()
+
+    def signal_server(number: int) -> None:
+        for process in place.processes(pod):
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # httpd forks for each request
+                if pathlib.Path(f"/proc/{process}/cmdline").read_text().startswith("httpd"):
+                    os.kill(process, number)
+
+    def failure_after_stall(last_signal: int) -> str:
+        reader.client = Client(reader.client.address, ANSWER_S)
+        try:
+            with reader.undisturbed():
+                signal_server(signal.SIGSTOP)
+                time.sleep(ANSWER_S + 5)
+                signal_server(last_signal)
+        except AssertionError as error:
+            return str(error)
+        return ""
+
+    failure = failure_after_stall(signal.SIGCONT)
+    ensure(not failure, failure)
+    failure = failure_after_stall(signal.SIGKILL)
+    ensure("requests have failed" in failure, f"the end of the server was not noticed: {failure}")
 
 
 def preflight_stops_a_conversion(place: Place) -> None:

@@ -25,6 +25,7 @@ PORTS = itertools.cycle(range(12000, 32768))
 class Request(NamedTuple):
     sent: float
     version: str  # of the page, empty if the request has failed
+    error: str
 
 
 class Client:
@@ -34,7 +35,13 @@ class Client:
         self.address, self.limit_s = address, limit_s
         self.done: list[Request] = []
         self.ended = threading.Event()
-        threading.Thread(target=self.keep_asking, daemon=True).start()
+        self.thread = threading.Thread(target=self.keep_asking, daemon=True)
+        self.thread.start()
+
+    def finish(self) -> None:
+        """Stops asking, and waits until each request has succeeded or failed."""
+        self.ended.set()
+        self.thread.join()
 
     def keep_asking(self) -> None:
         with concurrent.futures.ThreadPoolExecutor(2 * round(LIMIT_S / EVERY_S)) as pool:
@@ -46,11 +53,11 @@ class Client:
         try:
             connection.request("GET", "/")
             answer = connection.getresponse()
-            version = answer.read().decode() if answer.status == 200 else ""
-        except (OSError, http.client.HTTPException):
-            version = ""
+            version, error = (answer.read().decode(), "") if answer.status == 200 else ("", f"status {answer.status}")
+        except (OSError, http.client.HTTPException) as cause:
+            version, error = "", repr(cause)
         connection.close()
-        self.done.append(Request(sent, version))
+        self.done.append(Request(sent, version, error))
 
     def requests(self, since: float) -> list[Request]:
         """Without the newest ones, among which the failures would still be missing."""
@@ -71,6 +78,17 @@ class Client:
         def answers() -> set[str]:
             return {request.version for request in self.requests(now() - steady_s - LIMIT_S)}
         wait_for(lambda: now() - began > steady_s + LIMIT_S and answers() == {version}, lambda: f"only {version!r} to answer, not {answers()}", patience_s, 0.5)
+
+
+class SerialClient(Client):
+    """Waits for each answer before it asks again.
+
+    BusyBox's httpd queues only a few connections. On a busy node, parallel requests overflow that queue, and some of them time out.
+    """
+
+    def keep_asking(self) -> None:
+        while not self.ended.wait(EVERY_S):
+            self.ask(now())
 
 
 class Website(Release):
