@@ -21,6 +21,8 @@ wait
 """
 # The kubelet reports a container as running only when this hook has ended. So it plays a busy node, and is no part of the input of `inject`.
 POST_START = "touch /steps/started-$VERSION; until [ -e /steps/report-$VERSION ]; do sleep 0.2; done"
+# Beside the JVMs of other stories, a Pod can get no CPU for longer than the default lease. Leasehold would then kill the worker that drains.
+LONG_LEASE = "--lease-duration=60s", "--renew-interval=2s"
 
 
 class Server(Application):
@@ -38,7 +40,7 @@ class Server(Application):
         objects: list[Object] = [{"apiVersion": "v1", "kind": "Service", "metadata": {"name": NAME}, "spec": {"selector": labels, "ports": [{"port": 80, "targetPort": 8080}]}},
                    {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": NAME},
                     "spec": {"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}}}]
-        wrapped = subprocess.run([self.place.node.leasehold, "inject", "-", f"--image={STATIC}", "--replicas=2"],
+        wrapped = subprocess.run([self.place.node.leasehold, "inject", "-", f"--image={STATIC}", "--replicas=2", *LONG_LEASE],
                                  input="\n---\n".join(map(json.dumps, objects)), capture_output=True, text=True, check=False)
         ensure(not wrapped.returncode, wrapped.stderr)
         objects = self.place.parsed(wrapped.stdout)
@@ -74,7 +76,7 @@ def roll_out(server: Server, client: Client) -> None:
     server.await_step("stopping-1")
     client.await_only("1")
     server.allow("end-1")
-    server.place.rolled_out(NAME)
+    server.place.rolled_out(NAME, 2 * PATIENCE_S)  # if the Pod that has asked for the trial restarts, the trial begins a lease later
     client.await_only("2")
 
 
