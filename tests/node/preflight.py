@@ -6,8 +6,6 @@ from __future__ import annotations
 
 import contextlib
 import json
-import os
-import pathlib
 import re
 import signal
 import subprocess
@@ -19,7 +17,7 @@ from images import STATIC
 from interop.realserver import REPOSITORY
 from page import PATIENCE_S, Page
 from place import Object, Place, container_of, ensure, now, pod_of
-from support.process import wait_for
+from support.process import name_of, signal_all, wait_for
 from website import Client, SerialClient
 
 POD = "reports-leasehold-preflight"
@@ -206,10 +204,7 @@ def preflight_judge(place: Place) -> None:
     reader.client.ended.set()
 
     def signal_server(number: int) -> None:
-        for process in place.processes(pod):
-            with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # httpd forks for each request
-                if pathlib.Path(f"/proc/{process}/cmdline").read_text().startswith("httpd"):
-                    os.kill(process, number)
+        signal_all((process for process in place.processes(pod) if name_of(process) == "httpd"), number)
 
     def failure_after_stall(last_signal: int) -> str:
         reader.client = Client(reader.client.address, ANSWER_S)
