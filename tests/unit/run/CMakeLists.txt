@@ -7,6 +7,7 @@ target_compile_options(module_run PRIVATE -O1) # it runs at each step
 leasehold_unit_test(run deadlines)
 target_compile_definitions(test_run_deadlines PRIVATE MANUAL="${PROJECT_SOURCE_DIR}/docs/reference/deadlines.md")
 leasehold_unit_test(run lives LONG)
+leasehold_unit_test(run relief)
 leasehold_unit_test(run seeds LONG)
 leasehold_unit_test(run serving)
 leasehold_unit_test(run stories)

@@ -43,12 +43,17 @@ static bool is_forbidden(const struct copy *c, const struct transport_call *call
     return false;
 }
 
+static bool is_for_pod(const struct transport_call *call)
+{
+    return strstr(call->path, "/pods/") != NULL;
+}
+
 /* Returns the status with which the server rejects the call, or 0. */
 static int rejection_of(const struct copy *c, const struct transport_call *call)
 {
     if (call->stream && c->stage->refuses_watches)
         return TOO_MANY_REQUESTS;
-    if (c->pod_status && strstr(call->path, "/pods/"))
+    if (c->pod_status && is_for_pod(call))
         return c->pod_status;
     return is_forbidden(c, call) ? FORBIDDEN : 0;
 }
@@ -70,6 +75,10 @@ static int start_call(void *member, const struct transport_request *request, con
     if (is_slow)
         c->write_due_ms = c->stage->now_ms + c->stage->write_ms;
     (*ret_call)->taken = is_slow || !reaches_server(c) || rejection_of(c, *ret_call) || c->stage->failing_percent;
+    if (is_for_pod(*ret_call)) {
+        c->pod_requests++;
+        (*ret_call)->taken |= c->pod_hangs;
+    }
     return 0;
 }
 

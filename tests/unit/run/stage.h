@@ -44,9 +44,12 @@ struct copy {
     bool is_elector_stalled;    /* the same, so it is also cut from the server and its peers */
     const char *forbidden_lock; /* the server answers requests for this lock with 403; NULL: none */
     int pod_status;             /* it answers requests for Pods with this status; 0: as usual */
+    bool pod_hangs;             /* it does not answer them */
+    int64_t probed_ns;          /* when the kubelet last probed it; 0: never */
 
     /* Read by the test. */
     bool runs;
+    int pod_requests; /* how many it has sent */
     int exit_code;    /* after its end; COPY_KILLED: it had none */
     unsigned remarks; /* all that the elector has made */
     struct command_line line;
