@@ -23,6 +23,7 @@
 #define TEXT_TYPE "text/plain; charset=utf-8"
 /* Prometheus requests this content type, and its older versions understand it, too. */
 #define METRICS_TYPE "text/plain; version=0.0.4; charset=utf-8"
+#define KUBELET_AGENT "kube-probe/" /* its version follows */
 
 /* ---- answers ---- */
 
@@ -452,6 +453,16 @@ static const struct {
     { "/livez", answer_livez }, { "/metrics", answer_metrics }, { "/readyz", answer_readyz },
 };
 
+/* A monitor that asks the same paths must not hide that the kubelet has stopped. But a probe can have another User-Agent. */
+static void note_probe(struct status_server *p, const struct httpd_request *request)
+{
+    const char *agent = httpd_header_value(request, "User-Agent");
+    bool is_kubelet = agent && strncmp(agent, KUBELET_AGENT, strlen(KUBELET_AGENT)) == 0;
+    p->knows_kubelet |= is_kubelet;
+    if (is_kubelet || !p->knows_kubelet)
+        p->probed_ns = clock_ns(CLOCK_BOOTTIME);
+}
+
 void probe_answer(void *user, struct httpd_connection *c, const struct httpd_request *request)
 {
     const char *query = strchr(request->target, '?');
@@ -463,6 +474,8 @@ void probe_answer(void *user, struct httpd_connection *c, const struct httpd_req
     }
     for (size_t i = 0; i < sizeof endpoints / sizeof *endpoints; i++) {
         if (strlen(endpoints[i].path) == length && memcmp(endpoints[i].path, request->target, length) == 0) {
+            if (endpoints[i].answer == answer_livez || endpoints[i].answer == answer_readyz)
+                note_probe(user, request);
             if (head && endpoints[i].answer == answer_events)
                 httpd_reply(c, 200, EVENTS_TYPE, NULL, "", 0);
             else

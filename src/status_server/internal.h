@@ -50,6 +50,8 @@ struct status_server {
     int ask_fd;  /* asks the election's loop to run, see status_server_fd() */
 
     _Atomic bool has_worker, is_worker_ready; /* see status_server_set_worker() */
+    _Atomic int64_t probed_ns;                /* see status_server_probed_ns() */
+    bool knows_kubelet;                       /* a probe has had its User-Agent */
 
     pthread_mutex_t lock; /* protects the fields below */
     bool ends;

@@ -64,6 +64,11 @@ void status_server_set_worker(struct status_server *p, bool is_ready)
     p->has_worker = true;
 }
 
+int64_t status_server_probed_ns(const struct status_server *p)
+{
+    return p->probed_ns;
+}
+
 void status_server_send(struct status_server *p, const char *name, const char *line, size_t size)
 {
     char *text = NULL;

@@ -12,7 +12,7 @@ import time
 
 import pytest
 from e2e import cli_proxy
-from e2e.cli_world import PATIENCE, Workers
+from e2e.cli_world import PATIENCE, Workers, now_utc
 from support.process import wait_for
 
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/default/leases"
@@ -178,6 +178,15 @@ class LongWait(Workers):
                 else:
                     advice = f"{name}: the label provider=camel keeps all candidates waiting; remove it once all Pods without Leasehold are gone"
                     self.assertEqual(advice in text, name != "held", text)
+
+    def test_status_names_a_silent_kubelet_only_for_the_term_of_the_note(self):
+        for name, note in {"present": '{"token":"1"}', "earlier": '{"token":"2"}', "malformed": "1"}.items():
+            content = record("a", heirs=[], heirLeaseMs=0)
+            content["metadata"]["annotations"]["leasehold.dev/unready"] = note
+            content["spec"]["renewTime"] = now_utc()
+            self.create(name, content)
+            done = self.leasehold("status", name)
+            self.assertEqual((done.returncode, f"{name}: the kubelet of a is silent" in done.stderr), (0, name == "present"), done.stderr)
 
     def test_the_label_of_camel_is_usual_on_a_configmap(self):
         self.assertEqual(self.leasehold("run", "g", "--lock=configmap", "--", "true").returncode, 0)

@@ -50,6 +50,13 @@ static void explain_camel_label(const struct list_row *row)
                 row->group);
 }
 
+static void explain_unready_node(const struct list_row *row)
+{
+    if (row->facts.has_unready_holder && list_row_is_valid(row))
+        cli_log("status", "%s: the kubelet of %s is silent, so its Service does not reach it; it leads until a ready standby takes over",
+                row->group, row->record.holder);
+}
+
 static void explain_wait(const struct list_row *row, const leasehold_options *o)
 {
     char why[MESSAGE_MAX], command[MESSAGE_MAX];
@@ -195,6 +202,7 @@ void status_hints_print(const struct arguments *a, const struct list_row *row, b
     explain_silence(row);
     explain_future_stamp(row);
     explain_camel_label(row);
+    explain_unready_node(row);
     explain_wait(row, a->options);
     explain_rollout(a, row, is_in_detail);
 }

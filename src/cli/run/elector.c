@@ -593,6 +593,11 @@ void elector_on_check(struct elector *x, enum health_verdict verdict, bool passe
     follow_label(x);
 }
 
+void elector_on_kubelet(struct elector *x, int64_t probed_ns)
+{
+    relief_see_probe(&x->relief, probed_ns);
+}
+
 bool elector_others_lead(const struct elector *x)
 {
     for (size_t i = 0; i < x->config->group_count; i++)
@@ -653,6 +658,8 @@ bool elector_open(struct elector *x, const struct run_config *config, const stru
     }
 
     service_attach_run(x->service, x->job.tick.interval_us ? &x->job.tick : NULL, config->rollout.revision[0] ? &x->rollout : NULL);
+    if (config->supervisor.in_application && !x->job.tick.interval_us) /* a job cannot continue in another Pod */
+        service_attach_relief(x->service, &x->relief);
     return true;
 }
 

@@ -94,6 +94,7 @@ struct elector {
 
     struct rollout rollout; /* --revision */
     struct job job;         /* --once-every */
+    struct relief relief;   /* a stopped kubelet */
 
     struct elector_orders orders; /* of the call that is under way */
 };
@@ -121,6 +122,9 @@ struct elector_orders elector_on_message(struct elector *x, const struct supervi
 
 /* `passes`: the last --check of the present worker has succeeded. */
 void elector_on_check(struct elector *x, enum health_verdict verdict, bool passes);
+
+/* Call this before each dispatch of the service, with the time of the kubelet's last probe. 0: there was none. */
+void elector_on_kubelet(struct elector *x, int64_t probed_ns);
 
 /* Call this before each dispatch of the service, and at elector_deadline() at the latest. */
 struct elector_orders elector_on_time(struct elector *x, int64_t now_ns);

@@ -126,6 +126,7 @@ static int follow(struct run_loop *l)
 
         if (!await_input(l))
             return SUPERVISOR_EXIT_FAILURE;
+        elector_on_kubelet(x, outputs_probed_ns(&l->outputs));
         carry_out(l, elector_on_time(x, now_ns()));
 
         int error = leasehold_service_dispatch(x->service);

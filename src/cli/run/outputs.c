@@ -105,3 +105,8 @@ void outputs_serve(struct outputs *o)
 {
     status_server_turned(o->status_server);
 }
+
+int64_t outputs_probed_ns(const struct outputs *o)
+{
+    return o->status_server ? status_server_probed_ns(o->status_server) : 0;
+}

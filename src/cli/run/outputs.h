@@ -33,4 +33,7 @@ int64_t outputs_deadline(const struct outputs *o);
 int outputs_fd(const struct outputs *o);
 void outputs_serve(struct outputs *o);
 
+/* Returns when the kubelet last probed --http, by CLOCK_BOOTTIME; 0: never. */
+int64_t outputs_probed_ns(const struct outputs *o);
+
 #endif

@@ -5,12 +5,13 @@
  *  - handover comes before preemption and heirs: if it makes the leader resign, they must see the new state.
  *  - preemption asks for a handover, but never for a job of once_every, nor with a balancer.
  *  - rollout asks for handovers, too. It comes after handover, whose wait it may replace, and before preemption, which it may forbid.
+ *  - relief asks for handovers, too. It comes after pod_label, whose state it reads, and may forbid preemption. rollout may forbid it.
  *  - heirs promise nothing to a leader that is asked to hand over.
  *  - withdrawals comes before heirs, which must not choose a withdrawn seat. A group has both of them, or none.
  *  - restored clears a request to hand over that is older than the restore.
- *  - once_every has the last on_record, since it may close the election.
+ *  - once_every has the last on_record, since it may close the election. A job has no relief.
  *  - label_repair comes after pod_label, whose state it reads. A group has both of them, or none.
- *  - Each before_write changes only its own keys. long_wait, pod_label and the features after it only report.
+ *  - Each before_write changes only its own keys. long_wait, pod_label and the features between it and relief only report.
  *
  * Options that need or exclude each other are in cli/options/flags_rules.c. */
 #ifndef LEASEHOLD_SERVICE_FEATURES_LIST_H
@@ -34,12 +35,13 @@ enum {
     FEATURE_KUBERNETES_EVENTS, /* --kubernetes-events */
     FEATURE_LABEL_REPAIR,      /* --label-pod */
     FEATURE_REMINDER,          /* work that does not report its end */
+    FEATURE_RELIEF,            /* a leader whose kubelet has stopped */
     FEATURES
 };
 
 extern const struct feature ignored_lock_feature, other_locks_feature, home_note_feature, restored_feature, handover_feature,
     rollout_feature, preemption_feature, withdrawals_feature, heirs_feature, long_wait_feature, once_every_feature, pod_label_feature,
-    kubernetes_events_feature, label_repair_feature, reminder_feature;
+    kubernetes_events_feature, label_repair_feature, reminder_feature, relief_feature;
 
 /* Features depend on groups, so the code of a group reads this list from leasehold_group.features. */
 extern const struct feature *const feature_list[FEATURES];

@@ -6,6 +6,7 @@
 
 #include "service/group.h"
 #include "service/features/handover.h"
+#include "service/features/relief.h"
 #include "service/features/rollout.h"
 #include "service/lock.h"
 #include "wire/tries.h"
@@ -93,6 +94,8 @@ static void preemption_look(leasehold_group *g, json_t *object, const struct rec
         *o = (struct preemption){ 0 }; /* it leads again, so it owes no other leader peace */
     bool may_take_over = election_state(&g->election) == ELECTION_CANDIDATE && !g->awaits_program && rollout_allows_preemption(g);
     uint64_t token = may_take_over ? outranked(g, record) : 0;
+    if (!relief_allows_preemption(g)) /* only now, since outranked() must see each term */
+        token = 0;
     int64_t now_ns = service_now(g->service).boot_ns;
     if (has_missed_renewal(g, record, now_ns) || token != o->token)
         o->since_ns = now_ns;

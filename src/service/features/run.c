@@ -13,6 +13,12 @@ void service_attach_run(leasehold_service *s, struct once_every *tick, struct ro
     s->rollout = rollout;
 }
 
+void service_attach_relief(leasehold_service *s, struct relief *relief)
+{
+    BUG_UNLESS(!s->groups);
+    s->relief = relief;
+}
+
 void warm_set_loading(leasehold_group *g, bool loads, bool announces, bool has_announced)
 {
     BUG_UNLESS(mutex_lock(g->mutex) == 0);

@@ -205,6 +205,11 @@ void copy_terminate(struct copy *c)
         fake_keeper_ask(&c->keeper);
 }
 
+void copy_probe(struct copy *c)
+{
+    elector_on_kubelet(&c->elector, stage_now_ns(c->stage));
+}
+
 void copy_notice_standstill(struct copy *c)
 {
     carry_out(c, elector_on_standstill(&c->elector, stage_now_ns(c->stage)));

@@ -73,6 +73,7 @@ static void probe_main(struct pod *pod)
     char why[MESSAGE_MAX];
     bool passes = x->service && rollout_is_ready(x->elections[0], pod->version->is_ready_by_worker, why);
 
+    copy_probe(pod->copy);
     pod->probe_ms += PROBE_PERIOD_MS;
     pod->probe_failures = passes ? 0 : pod->probe_failures + 1;
     pod->main.is_ready = passes || (pod->main.is_ready && pod->probe_failures < PROBE_FAILURES);

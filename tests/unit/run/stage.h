@@ -45,7 +45,6 @@ struct copy {
     const char *forbidden_lock; /* the server answers requests for this lock with 403; NULL: none */
     int pod_status;             /* it answers requests for Pods with this status; 0: as usual */
     bool pod_hangs;             /* it does not answer them */
-    int64_t probed_ns;          /* when the kubelet last probed it; 0: never */
 
     /* Read by the test. */
     bool runs;
@@ -140,6 +139,9 @@ void copy_terminate(struct copy *c);
 
 /* Ends all its processes at once, without a release. */
 void copy_kill(struct copy *c);
+
+/* The kubelet probes it. */
+void copy_probe(struct copy *c);
 
 /* The hardware clock shows that the lease has expired. */
 void copy_notice_standstill(struct copy *c);

@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -10,6 +11,7 @@
 
 #include "service/features/rollout.h"
 #include "stage.h"
+#include "wire/handover.h"
 #include "wire/note.h"
 
 enum { S = 1000, STEP_MS = 250, PODS = 4, FORBIDDEN = 403 };
@@ -41,8 +43,9 @@ static const char READY[] = "ready", MARKED[] = "marked by the node controller";
 
 static struct stage stage;
 static struct pod pods[PODS];
-static struct pod *const a = &pods[0], *const b = &pods[1];
+static struct pod *const a = &pods[0], *const b = &pods[1], *const c = &pods[2], *const d = &pods[3];
 static int stops; /* of workers */
+static int causes_logged, requests_logged;
 static bool is_in_application;
 
 /* ---- Kubernetes ---- */
@@ -73,7 +76,7 @@ static const char *probe(struct pod *pod)
 {
     const struct elector *x = &pod->copy->elector;
     char why[MESSAGE_MAX];
-    pod->copy->probed_ns = stage_now_ns(&stage);
+    copy_probe(pod->copy);
     if (pod->verdict)
         return pod->verdict;
     return x->service && rollout_is_ready(x->elections[0], true, why) ? READY : "ContainersNotReady";
@@ -148,12 +151,18 @@ static bool lock_has(const char *note)
     return has;
 }
 
+static void count_lines(const char *line)
+{
+    causes_logged += strstr(line, "the kubelet of this node is silent") != NULL;
+    requests_logged += strstr(line, "asking the leader to hand over") != NULL;
+}
+
 static int open_stage(void **state)
 {
     (void)state;
-    stage = (struct stage){ .step_ms = STEP_MS };
+    stage = (struct stage){ .step_ms = STEP_MS, .on_log = count_lines };
     memset(pods, 0, sizeof pods);
-    stops = 0;
+    stops = causes_logged = requests_logged = 0;
     is_in_application = true;
     stage_open(&stage);
     return 0;
@@ -379,7 +388,244 @@ static void the_standby_has_failed_its_trial(void **state)
     expect_no_stop();
 }
 
+/* ---- a standby relieves the leader ---- */
+
+static void expect_relief(const struct pod *by, int more_stops)
+{
+    int before = stops;
+    pass(RELIEF_MS);
+    EXPECT(works(by) && by->state == READY);
+    pass(LONG_MS);
+    EXPECT(works(by) && stops == before + more_stops && !lock_has(NOTE));
+}
+
+static void a_ready_standby_relieves_the_leader(void **state)
+{
+    start_two(*state);
+    stop_kubelet(a);
+    pass(MARK_MS);
+    EXPECT(works(a) && !lock_has(NOTE));
+    expect_relief(b, 1);
+    EXPECT(causes_logged == 1);
+
+    start_kubelet(a);
+    pass(2 * SILENCE_MS);
+    int requests = a->copy->pod_requests + b->copy->pod_requests;
+    pass(LONG_MS);
+    EXPECT(stops == 1 && a->copy->pod_requests + b->copy->pod_requests == requests);
+}
+
+static void a_kubelet_that_returns_soon_after_the_mark_costs_no_handover(void **state)
+{
+    start_two(*state);
+    stop_kubelet(a);
+    pass(MARK_MS + 15 * S);
+    EXPECT(lock_has(NOTE));
+    start_kubelet(a);
+    expect_no_stop();
+}
+
+/* Only the node controller's mark of this silence counts. */
+static void an_earlier_mark_does_not_count(void **state)
+{
+    start(a, *state, "");
+    stop_kubelet(a);
+    pass(2 * MARK_MS);
+    start_kubelet(a);
+    pass(START_MS);
+    a->copy->pod_hangs = true;
+    stop_kubelet(a);
+    for (int ms = 0; ms < MARK_MS; ms += S) {
+        pass(S);
+        EXPECT(!lock_has(NOTE));
+    }
+}
+
+static void a_failed_read_keeps_the_mark(void **state)
+{
+    start_two(*state);
+    stop_kubelet(a);
+    pass(MARK_MS + 10 * S);
+    a->copy->pod_status = FORBIDDEN;
+    expect_relief(b, 1);
+}
+
+static void the_standby_reads_its_pod_again_after_an_outage(void **state)
+{
+    start_two(*state);
+    stop_kubelet(a);
+    pass(MARK_MS + 15 * S);
+    a->copy->is_cut_from_server = b->copy->is_cut_from_server = true;
+    pass(2 * MARK_MS);
+    b->verdict = "ContainersNotReady";
+    a->copy->is_cut_from_server = false;
+    pass(START_MS);
+    b->copy->is_cut_from_server = false;
+    expect_no_stop();
+    EXPECT(requests_logged == 0);
+}
+
+static void a_standby_that_comes_later_relieves_the_leader(void **state)
+{
+    start(a, *state, "");
+    stop_kubelet(a);
+    pass(3 * LONG_MS);
+    EXPECT(lock_has(NOTE) && causes_logged == 1);
+    start(b, *state, "");
+    expect_relief(b, !works(b));
+}
+
+static void a_standby_whose_kubelet_returns_relieves_the_leader(void **state)
+{
+    start_two(*state);
+    stop_kubelet(a);
+    stop_kubelet(b);
+    pass(2 * MARK_MS);
+    start_kubelet(b);
+    expect_relief(b, 1);
+}
+
+static void a_standby_on_the_silent_node_is_relieved_too(void **state)
+{
+    start_two(*state);
+    start(c, *state, "");
+    stop_kubelet(a);
+    stop_kubelet(b);
+    c->verdict = "ContainersNotReady";
+    leasehold_group_resign(c->copy->elector.elections[0], LEASEHOLD_FOREVER);
+    pass(2 * MARK_MS);
+    copy_terminate(a->copy);
+    pass(5 * S);
+    EXPECT(works(b));
+
+    c->verdict = NULL;
+    leasehold_group_resign(c->copy->elector.elections[0], 1);
+    pass(RELIEF_MS);
+    EXPECT(works(c));
+    pass(LONG_MS);
+    EXPECT(works(c) && stops == 2);
+}
+
+/* An earlier release leaves the note in the lock. So does a candidate without the label. */
+static void the_note_counts_only_for_its_term(void **state)
+{
+    start(a, *state, "");
+    start(b, "g --revision r", "");
+    stop_kubelet(a);
+    pass(2 * MARK_MS);
+    a->copy->is_cut_from_server = true;
+    pass(START_MS);
+    start(c, *state, "");
+    pass(LONG_MS);
+    EXPECT(works(b) && lock_has(NOTE) && stops == 1);
+}
+
+/* The worker of `b` exits, and its container restarts. */
+static void the_lease_stays_if_successors_fail(void **state)
+{
+    start_two(*state);
+    b->copy->program = (struct program){ .exits = true, .work_ms = 2 * S, .status = 1 };
+    stop_kubelet(a);
+    for (int ms = 0; ms < 2 * LONG_MS; ms += 10 * S) {
+        if (!b->copy->runs)
+            start(b, *state, "");
+        pass(10 * S);
+    }
+    EXPECT(works(a) && stops == 4 && !lock_has(NOTE) && causes_logged == 3);
+
+    b->copy->program.exits = false;
+    start_kubelet(a);
+    stop_kubelet(a);
+    pass(MARK_MS);
+    expect_relief(b, 1);
+}
+
+/* ---- slots ---- */
+
+static void start_slots(int standbys, int stop_ms)
+{
+    for (struct pod *pod = pods; pod < pods + 2 + standbys; pod++)
+        start(pod, INJECTED " --slots 2", " --drain-timeout 30s");
+    EXPECT(works(a) && works(b));
+    a->copy->program.stop_ms = b->copy->program.stop_ms = stop_ms;
+    stop_kubelet(a);
+    stop_kubelet(b);
+    pass(MARK_MS + RELIEF_MS + stop_ms);
+    EXPECT(works(c) || works(d));
+    pass(LONG_MS);
+}
+
+static void one_standby_stops_only_one_of_two_workers(void **state)
+{
+    (void)state;
+    for (int stop_ms = 0; stop_ms <= 28 * S; stop_ms += 28 * S) {
+        begin_anew();
+        start_slots(1, stop_ms);
+        EXPECT(works(c) && stage_workers(&stage) == 2 && stops == 1);
+    }
+}
+
+static void two_standbys_relieve_both_slots(void **state)
+{
+    (void)state;
+    start_slots(2, 0);
+    EXPECT(works(c) && works(d) && stops == 2);
+}
+
+static void the_worker_of_another_slot_is_no_standby(void **state)
+{
+    start(a, *state, "");
+    start(b, *state, "");
+    stop_kubelet(a);
+    expect_no_stop();
+}
+
 /* ---- priorities ---- */
+
+static void no_higher_priority_takes_the_lease_back(void **state)
+{
+    start(a, *state, " --priority 5");
+    start(b, *state, "");
+    start(c, *state, " --priority 5");
+    stop_kubelet(a);
+    stop_kubelet(c);
+    pass(MARK_MS);
+    expect_relief(b, 1);
+
+    start_kubelet(c);
+    pass(LONG_MS);
+    EXPECT(works(c) && stops == 2);
+}
+
+/* As `leasehold transfer` does. */
+static void transfer(const struct pod *to)
+{
+    struct handover request = { .token = stage_record(&stage, to->copy).mark.token };
+    snprintf(request.to, sizeof request.to, "%s", to->copy->name);
+    char *note = handover_format(&request);
+    json_t *patch = note_patch(&dialect_lease, "g", "handover", note);
+    char *text = json_dumps(patch, 0);
+    stage_patch_lease(&stage, "g", text);
+    free(text);
+    json_decref(patch);
+    free(note);
+}
+
+static void the_former_leader_yields_only_to_its_successor(void **state)
+{
+    start(a, *state, " --priority 5");
+    start(b, *state, "");
+    stop_kubelet(a);
+    pass(MARK_MS + RELIEF_MS);
+    start(c, *state, "");
+    transfer(c);
+    pass(START_MS);
+    EXPECT(works(c));
+
+    start_kubelet(a);
+    pass(LONG_MS);
+    EXPECT(works(a));
+}
 
 static void a_higher_priority_takes_over(void **state)
 {
@@ -445,6 +691,27 @@ int main(void)
         TEST(the_standby_is_held_back),
         CASE(the_standby_is_not_prepared, INJECTED " --warm --warm-announces"),
         TEST(the_standby_has_failed_its_trial),
+        TEST(a_ready_standby_relieves_the_leader),
+        CASE(a_ready_standby_relieves_the_leader, INJECTED OUTLIVE),
+        CASE(a_ready_standby_relieves_the_leader, INJECTED " --lock configmap --lease-duration 15s"),
+        CASE(a_ready_standby_relieves_the_leader, INJECTED " --slots 1"),
+        CASE(a_ready_standby_relieves_the_leader, INJECTED " --warm --warm-announces"),
+        CASE(a_ready_standby_relieves_the_leader, INJECTED " --on-outage pause"),
+        TEST(a_kubelet_that_returns_soon_after_the_mark_costs_no_handover),
+        TEST(an_earlier_mark_does_not_count),
+        TEST(a_failed_read_keeps_the_mark),
+        CASE(the_standby_reads_its_pod_again_after_an_outage, INJECTED OUTLIVE),
+        TEST(a_standby_that_comes_later_relieves_the_leader),
+        TEST(a_standby_whose_kubelet_returns_relieves_the_leader),
+        TEST(a_standby_on_the_silent_node_is_relieved_too),
+        CASE(a_standby_on_the_silent_node_is_relieved_too, INJECTED OUTLIVE),
+        TEST(the_note_counts_only_for_its_term),
+        TEST(the_lease_stays_if_successors_fail),
+        TEST(one_standby_stops_only_one_of_two_workers),
+        TEST(two_standbys_relieve_both_slots),
+        CASE(the_worker_of_another_slot_is_no_standby, INJECTED " --slots 2"),
+        TEST(no_higher_priority_takes_the_lease_back),
+        TEST(the_former_leader_yields_only_to_its_successor),
         TEST(a_higher_priority_takes_over),
         TEST(a_higher_priority_takes_over_between_rare_probes),
         TEST(a_higher_priority_takes_over_without_further_probes),

@@ -144,6 +144,37 @@ static void answers_follow_the_election(void **state)
     script_close(w);
 }
 
+static bool counts_as_probe(struct status_server *p, const char *path, const char *agent)
+{
+    char request[256];
+    int64_t before_ns = status_server_probed_ns(p);
+    snprintf(request, sizeof request, "GET %s HTTP/1.1\r\nHost: h\r\nUser-Agent: %s\r\nConnection: close\r\n\r\n", path, agent);
+    int fd = connect_and_send(request);
+    receive(fd, NULL, p);
+    close(fd);
+    return status_server_probed_ns(p) > before_ns;
+}
+
+static void only_probes_show_that_the_kubelet_runs(void **state)
+{
+    (void)state;
+    struct script *w = script_open("statistics", "yes");
+    leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
+    struct status_server *p = serve(g);
+    assert_false(counts_as_probe(p, "/metrics", "Prometheus/3.5.0"));
+    assert_false(counts_as_probe(p, "/leader", "curl/7.88.1"));
+    assert_int_equal(status_server_probed_ns(p), 0);
+
+    assert_true(counts_as_probe(p, "/readyz", "a-proxy"));
+    assert_true(counts_as_probe(p, "/readyz?worker", "kube-probe/1.34"));
+    assert_true(counts_as_probe(p, "/livez", "kube-probe/1.34"));
+    assert_true(counts_as_probe(p, "/healthz", "kube-probe/1.34"));
+    assert_false(counts_as_probe(p, "/readyz", "a-monitor"));
+    status_server_close(p);
+    leasehold_group_unref(g);
+    script_close(w);
+}
+
 static void what_a_restart_cures_is_shown(void **state)
 {
     (void)state;
@@ -304,6 +335,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(answers_follow_the_election),
+        cmocka_unit_test(only_probes_show_that_the_kubelet_runs),
         cmocka_unit_test(programs_get_the_same_metrics),
         cmocka_unit_test(what_a_restart_cures_is_shown),
         cmocka_unit_test(only_get_and_head),

@@ -1,0 +1,56 @@
+/* When a standby relieves a leader whose kubelet has stopped, as pure functions (docs/reference/kubernetes.md, "A stopped kubelet").
+ *
+ * The containers of such a leader keep running, so it keeps its lease. But Kubernetes marks its Pod unready, and its Service fails.
+ *
+ *   any candidate:  no probe for 30 s ---> reads its Pod ---> the Pod is marked ---> a leader writes its note (wire/unready.h)
+ *   a standby:      sees the note -------> reads its Pod ---> the Pod is ready ----> it requests a handover
+ *
+ * Here: the decisions. Not here: requests, and whether a standby could lead at all (relief.c). All times are CLOCK_BOOTTIME. */
+#ifndef LEASEHOLD_SERVICE_FEATURES_RELIEF_RULE_H
+#define LEASEHOLD_SERVICE_FEATURES_RELIEF_RULE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "wire/own_pod.h"
+
+/* What a candidate knows about its kubelet and its Pod. All its groups share this. Start with all fields zero. */
+struct relief {
+    int64_t probed_ns;     /* the kubelet's last probe; 0: there was none */
+    bool expects_probes;   /* there was one, and the silence since then has not turned out to be harmless */
+    int64_t next_read_ns;  /* the Pod is not read before this time */
+    enum pod_state pod;    /* by the last read; one that fails keeps a mark */
+    int64_t pod_ns;        /* when that read was sent */
+    int64_t recovered_ns;  /* until this time, the Pod counts as recovering from its mark */
+    int handovers_in_mark; /* of this candidate while its Pod was marked, since the last probe */
+};
+
+/* ---- inputs ---- */
+
+/* `probed_ns` is the time of the last probe, or 0. It may be the same as in the last call. */
+void relief_see_probe(struct relief *r, int64_t probed_ns);
+
+/* Returns true if a read of the Pod must be sent now. `could_relieve`: this is a standby that sees the leader's note. */
+bool relief_begin_read(struct relief *r, bool could_relieve, int64_t now_ns);
+
+/* That read has ended. */
+void relief_see_pod(struct relief *r, enum pod_state pod, int64_t sent_ns, int64_t now_ns);
+
+/* This candidate leads, and resigns. */
+void relief_see_handover(struct relief *r, int64_t now_ns);
+
+/* ---- decisions ---- */
+
+/* True if the kubelet is silent, and Kubernetes has marked the Pod unready because of its node. */
+bool relief_is_marked(const struct relief *r, int64_t now_ns);
+
+/* True if a leader writes its note. */
+bool relief_is_wanted(const struct relief *r, int64_t now_ns);
+
+/* False while the Pod is marked or recovers from that. It must not take the lease from a leader then. */
+bool relief_is_fit(const struct relief *r, int64_t now_ns);
+
+/* True if a standby requests the handover. It has seen the note, and has been able to lead, since `since_ns`. */
+bool relief_is_due(const struct relief *r, int64_t since_ns, int64_t now_ns);
+
+#endif
