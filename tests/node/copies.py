@@ -6,7 +6,6 @@ import itertools
 import os
 import pathlib
 import threading
-import time
 from typing import NamedTuple
 
 from place import ensure, now
@@ -51,6 +50,7 @@ class Copies:
         self.samples: list[Sample] = []
         self.first_seen: dict[str, float] = {}
         self.running: dict[int, Copy] = {}
+        self.ended = threading.Event()
         threading.Thread(target=self.keep_sampling, daemon=True).start()
 
     def keep_sampling(self) -> None:
@@ -60,7 +60,8 @@ class Copies:
             # In this order, two copies in one sample have really run at once, even if this thread has paused in between.
             self.running = {pid: copy for pid, copy in self.running.items() if is_alive(pid)}
             self.samples.append(Sample(now(), frozenset(self.running.values())))
-            time.sleep(max(0.001, began + EVERY_S - now()))
+            if self.ended.wait(max(0.001, began + EVERY_S - now())):
+                return
 
     def find_new(self, since: float) -> None:
         at = now()

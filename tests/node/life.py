@@ -33,6 +33,7 @@ from guides import guides
 from hardened import hardened_with_kill, hardened_without_kill
 from interop.kubeconfig_hosts import other_hosts
 from interop.realserver import REPOSITORY
+from kubelet import stopped_kubelet
 from node import Node
 from page import Page
 from place import PATIENCE_S, Change, Object, Place, container_of, ensure, now, pod_of, start
@@ -355,7 +356,7 @@ LONG_TESTS: tuple[Test, ...] = (spring_life, celery_beat, guides, alerts, alerts
                                 preflight_with_helm3, preflight_with_helm4, without_a_manifest, serving, spring_kotlin_without_history)
 TESTS: tuple[Test, ...] = (fast_failover, zone, service, sidecar, sidecar_contrib, sidecar_check, owned_lease, rollout, crash_release, removal, stop_signal, one_of,
                            slots, configmap, pod_age, kubeconfigs, cron_job_is_replaced, cron_job_fails, cron_job_is_interrupted, hung_webhook,
-                           preflight_judge)
+                           preflight_judge, stopped_kubelet)
 
 
 # ---- the run --------------------------------------------------------------------------------------------------------
@@ -382,6 +383,8 @@ def play(node: Node, stories: list[Played], outage_s: float) -> None:
         list(pool.map(Played.go_on, stories))
     print(f"all stories have ended, or wait for a fault of the API server ({time.monotonic() - began:.0f} s)", flush=True)
 
+    for story in named(stories, "stopped_kubelet"):
+        story.go_on()
     if paused := named(stories, "chart_hang"):
         chart.hang_server(node)
         for story in paused:

@@ -7,14 +7,16 @@ from __future__ import annotations
 
 import concurrent.futures
 import contextlib
+import signal
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 
 from meter import SIDES, Meter, Side, await_quiet, install, moment, parser_of
 from node import SECOND, Node
 from place import PATIENCE_S, ensure, now
 from support.process import wait_for
+from website import Website
 
 EVICTION_S = 450  # Kubernetes needs about 350
 STAYS_CUT_S = 60  # after the replacement
@@ -22,6 +24,7 @@ FAILOVER_S = 35  # a lease is 15 s. Kubernetes itself takes the lost Pod out of 
 BRIEF_CUT_S = 120
 WATCH_S = 70  # after its return, the former leader may wait for 64 s before it retries a patch
 RETURN_S = 5
+RELIEF_S = 45  # of failed requests, behind a stopped kubelet
 
 
 @contextlib.contextmanager
@@ -31,7 +34,7 @@ def cordoned(node: Node, name: str) -> Iterator[None]:
     node.kubectl("uncordon", name)
 
 
-def pods_on(side: Side, node: str) -> set[str]:
+def pods_on(side: Website, node: str) -> set[str]:
     return {pod["metadata"]["name"] for pod in side.place.pods() if pod["spec"].get("nodeName") == node}
 
 
@@ -43,9 +46,9 @@ def on_each(meter: Meter, sides: list[Side], step: Callable[[Side], None]) -> No
         list(pool.map(guarded, sides))
 
 
-def arrange(node: Node, sides: list[Side]) -> None:
+def arrange(node: Node, sides: Sequence[Website]) -> None:
     """The workers run on the second node, and the standbys and the clients on the first."""
-    def move_standbys(side: Side) -> None:
+    def move_standbys(side: Website) -> None:
         worker = side.started_in("1")[-1]
         if standbys := side.place.names() - {worker}:
             side.place.kubectl("delete", "pods", *standbys)
@@ -119,7 +122,21 @@ def returns(node: Node, meter: Meter, sides: list[Side]) -> None:
     on_each(meter, sides, watch)
 
 
-EVENTS = {event.__name__: event for event in (lost, cut, returns)}
+def kubelet(node: Node, meter: Meter, sides: list[Side]) -> None:
+    """The containers keep running, and the kubelet does not return. So a plain Deployment ends with two copies."""
+    def watch(side: Side) -> None:
+        await_replacement(side)
+        time.sleep(STAYS_CUT_S)
+        side.client.await_only("1")
+        meter.record(side, began, copies=2, overlaps=not side.wrapped)
+        meter.check(side, side.client.failed_s(began.at) <= RELIEF_S or not side.wrapped, "no standby has relieved the leader in time")
+
+    began = moment()
+    node.signal_second_kubelet(signal.SIGSTOP)
+    on_each(meter, sides, watch)
+
+
+EVENTS = {event.__name__: event for event in (lost, cut, kubelet, returns)}
 
 
 def main() -> int:

@@ -11,7 +11,7 @@ import sys
 import threading
 import time
 import traceback
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from copies import Copies
@@ -66,7 +66,7 @@ def await_quiet() -> None:
             return
 
 
-def install(sides: list[Side]) -> None:
+def install(sides: Sequence[Website]) -> None:
     """Leasehold begins, since its Pods take the longest."""
     with concurrent.futures.ThreadPoolExecutor(len(sides)) as pool:
         installs = []

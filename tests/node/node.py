@@ -13,7 +13,7 @@ from typing import Any
 
 import images
 from interop.realserver import ADMIN, RealServer
-from support.process import die_with_parent, wait_for
+from support.process import die_with_parent, name_of, tree_of, wait_for
 
 API, NODE = "10.0.0.1", "172.30.0.10"  # the first address of the server's services, and the kubelet's
 SERVICES = "10.0.0.0/24"
@@ -218,6 +218,11 @@ class Node(RealServer):
 
     def await_second(self) -> None:
         wait_for(lambda: self.ask(f"node/{SECOND}", "{.status.conditions[?(@.type=='Ready')].status}") == "True", "the second node to be ready", 120, 0.2)
+
+    def signal_second_kubelet(self, number: signal.Signals) -> None:
+        """Its containers and their runtime keep running."""
+        [kubelet] = [pid for pid in tree_of(self.processes[SECOND].pid) if name_of(pid) == "kubelet"]
+        os.kill(kubelet, number)
 
     def second_route(self, change: str) -> None:
         """`add` cuts it off from the API server, `del` ends this."""

@@ -1,6 +1,6 @@
 """Plays a story in a namespace of its own, and reports how it went.
 
-All Pods of a node have the same API server. So a story that needs a fault of the server is a generator, which pauses until the others are ready.
+All Pods of a node have the same API server. So a story that needs a fault of the server, or a quiet cluster, is a generator, which pauses until the others are ready.
 """
 from __future__ import annotations
 

@@ -22,6 +22,7 @@ HERE = pathlib.Path(__file__).parent
 EVENTS = {
     "lost": "the node is lost",
     "cut": "the node is cut off until its Pod is replaced",
+    "kubelet": "the kubelet stops",
     "rollout": "a good rollout",
     "exits": "a new version exits",
     "unready": "a new version never gets ready",

@@ -199,6 +199,7 @@ def update_beside_a_lost_pod(place: Place) -> None:
         user.follow(message, "delete", "--force")
     convert(user, app)
     node.kubectl("delete", "node", SECOND)
+    node.second_cable("-D")
 
 
 # ---- an account that is a hook --------------------------------------------------------------------------------------
