@@ -13,12 +13,16 @@ The WORDs choose the cases whose name contains all of them. The programs of cons
     timeout   as `late`, but the client reports an error instead, as it can after a freeze
 
 Any other step succeeds. The steps of `second` wait for the file `gate`, so that `first` still finds a backlog after a freeze.
+
+The fault `restart` stops Redis while both processes are web servers. Its cases need no lease to expire, so they get the long lease of untimed tests.
 """
 from __future__ import annotations
 
 import concurrent.futures
 import dataclasses
+import http.client
 import pathlib
+import re
 import shutil
 import signal
 import subprocess
@@ -33,7 +37,7 @@ from e2e.bindings import LIBRARY
 from e2e.cli_world import LEASEHOLD, PATIENCE, World
 from programs import Program
 from run import ROOT
-from support.process import wait_for, whole_lines
+from support.process import kill_at_one_blow, wait_for, whole_lines
 from support.skips import SKIPPED, may_skip, skip
 
 REDIS = shutil.which("redis-check-rdb")  # Debian's redis-server is a link to this program, in a package that would start a server
@@ -46,6 +50,8 @@ USUAL = ["good", "poison", "", "good"]
 BACKLOG = 10 * USUAL
 BLOCKS = {"threads": ("None:\n    with open_queue", "python", "py"), "asyncio": ("read_queue", "python", "py"),
           "rust": ("async fn", "rust", "rs"), "go": ("func consume", "go", "go")}
+# A language of compilers.py, and its arguments. gunicorn must not replace a worker that a busy machine has delayed.
+WEB_SERVERS = {"threads": ("gunicorn", "--timeout 0 --graceful-timeout 60"), "asyncio": ("fastapi", "")}
 
 LOST = "a message is lost"
 SET_ASIDE = "a good message is set aside"
@@ -54,6 +60,10 @@ LATE = "a step begins after the term"
 REPEATED = "a planned handover repeats a finished message"
 INTERRUPTED = "a planned handover interrupts a step or the clean-up"
 STILL_OPEN = "the next leader begins before the consumer is closed"
+
+
+def frame(*parts: str) -> str:
+    return "\n\n".join((ROOT / f"tests/docs/consumer_frames/{part}.in").read_text() for part in parts)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -69,7 +79,28 @@ class Case:
 
     def program(self) -> Program:
         words, language, suffix = BLOCKS[self.block]
-        return Program("docs/consumers.md", words, language, self.edits, (ROOT / f"tests/docs/consumer_frames/main.{suffix}.in").read_text())
+        ending = ["plain.py"] if language == "python" else []
+        return Program("docs/consumers.md", words, language, self.edits, frame(f"main.{suffix}", *ending))
+
+    def play(self, command: list[object]) -> Play:
+        return Play(self, command)
+
+
+@dataclasses.dataclass(frozen=True)
+class WebCase(Case):
+    fault: str = "restart"
+    message: str = "idle"
+    advised: bool = True  # the work catches its error, and returns
+
+    def __str__(self) -> str:
+        return f"{self.block}, {self.fault}, web server, {'with' if self.advised else 'without'} the advice"
+
+    def program(self) -> Program:
+        language, arguments = WEB_SERVERS[self.block]
+        return Program("docs/consumers.md", BLOCKS[self.block][0], language, frame=frame("main.py", "web.py"), arguments=arguments)
+
+    def play(self, command: list[object]) -> Play:
+        return WebPlay(self, command)
 
 
 NO_SECOND_CHECK = ((r"term.check\(\)\n +", ""),)
@@ -80,6 +111,7 @@ CASES = [
     *(Case(block, fault, "timeout") for fault in ("freeze", "TERM") for block in BLOCKS),
     *(Case(block, fault, message) for fault in ("freeze", "outage", "resign", "TERM") for message in ("blocks", "waits", "fails", "late", "idle")
       for block in BLOCKS if (block, message) != ("threads", "waits")),
+    *(WebCase(block, advised=advised) for block in WEB_SERVERS for advised in (True, False)),
 
     Case("rust", "freeze", "late", NO_CHECK_AFTER_THE_WAIT, BESIDE),
     Case("rust", "TERM", "late", NO_CHECK_AFTER_THE_WAIT, LATE),
@@ -158,6 +190,9 @@ class Play(World):
         return subprocess.run(["redis-cli", "-s", "redis"], cwd=self.folder, input="\n".join(commands), capture_output=True, text=True,
                               timeout=PATIENCE, check=False).stdout.split()
 
+    def start_redis(self) -> subprocess.Popen[bytes]:
+        return self.start("redis", "redis-server", "--port", "0", "--unixsocket", "redis", "--save", "", executable=REDIS)
+
     def send(self, texts: list[str]) -> None:
         self.messages.update(zip(self.redis(*(f'xadd queue * text "{text}"' for text in texts)), texts, strict=True))
 
@@ -180,7 +215,7 @@ class Play(World):
     def start_all(self) -> None:
         """Returns when the leader is ready for the fault."""
         self.start_dev()
-        self.start("redis", "redis-server", "--port", "0", "--unixsocket", "redis", "--save", "", executable=REDIS)
+        self.broker = self.start_redis()
         wait_for(lambda: self.redis("xgroup create queue all 0 mkstream") == ["OK"], "Redis", every_s=0.2)
         idle = self.case.message == "idle"
         self.send(USUAL if idle else [*USUAL, self.case.message, *BACKLOG])
@@ -236,6 +271,65 @@ class Play(World):
             self.doCleanups()
 
 
+class WebPlay(Play):
+    is_timed = False
+
+    def start_consumer(self, name: str) -> subprocess.Popen[bytes]:
+        process = super().start_consumer(name)
+        self.addCleanup(lambda: process.poll() is None and kill_at_one_blow(process.pid))  # gunicorn has a child
+        return process
+
+    def assert_serves(self, name: str) -> None:
+        port = wait_for(lambda: re.search(r"http://127\.0\.0\.1:(\d+) ", (self.folder / f"{name}.log").read_text()), f"the port of {name}")[1]
+        connection = http.client.HTTPConnection("127.0.0.1", int(port), timeout=PATIENCE)
+        self.addCleanup(connection.close)
+        connection.request("GET", "/")
+        self.assertEqual(connection.getresponse().status, 200)
+
+    def play(self) -> None:
+        self.environment.update(self.times_as_variables())
+        (self.folder / "gate").touch()
+        if not self.case.advised:
+            (self.folder / "unadvised").touch()
+        with STARTING:
+            self.start_all()
+
+        self.redis("shutdown save")
+        self.broker.wait(PATIENCE)
+        for name in ("first", "second"):  # Redis stays away until each replica has led, and has met the error
+            self.sees(f"{name} {'catches' if self.case.advised else 'leaves'}")
+        self.start_redis()
+        wait_for(lambda: self.redis("xpending queue all") == ["0"], "Redis with its stream", every_s=0.2)
+
+        self.send(USUAL)
+        for name in ("first", "second"):  # so Kubernetes has no reason to restart them
+            self.assert_serves(name)
+        if self.case.advised:
+            self.both_consume()
+        else:
+            self.none_consumes()
+
+    def both_consume(self) -> None:
+        """Stops the replica that has resumed the work, so that the other one must be a candidate, too."""
+        self.drains()
+        journal = whole_lines(self.folder / "journal.log")
+        self.assertEqual([line for line in journal if "leaves" in line], [])
+        name = [line.split()[0] for line in journal if "acknowledges" in line][-1]
+        leader = {"first": self.first, "second": self.second}[name]
+        leader.terminate()
+        leader.wait(PATIENCE)
+
+        self.send(USUAL)
+        self.drains()
+
+    def none_consumes(self) -> None:
+        """lead() has ended in both replicas, so no later term can begin."""
+        wait_for(lambda: not self.lease("reports")["spec"].get("holderIdentity"), "a free lock")
+        journal = whole_lines(self.folder / "journal.log")
+        self.assertEqual([line.split()[0] for line in journal if "opens" in line], ["first", "second"])
+        self.assertEqual(sum("acknowledges" in line for line in journal), len(self.messages) - len(USUAL))
+
+
 def main(folder: pathlib.Path) -> int:
     chosen = [case for case in CASES if all(word in str(case) for word in sys.argv[1:])]
     if not chosen:
@@ -248,7 +342,7 @@ def main(folder: pathlib.Path) -> int:
     plays, failed = [], []
     for case in chosen:
         try:
-            plays.append(Play(case, builds[case.program()].result()))
+            plays.append(case.play(builds[case.program()].result()))
         except Missing as missing:
             if not may_skip(f"docs/consumers.py: {case}", str(missing)):
                 failed.append(f"{case}: not played")
