@@ -7,8 +7,11 @@ import contextlib
 import logging
 import multiprocessing.pool
 import threading
+import types
+from unittest import mock
 
 import leasehold
+import pytest
 from e2e.python_package import Package
 from support.process import wait_for
 
@@ -26,6 +29,48 @@ async def swallow_in_task(term, times):
 def end(term):
     term.group.resign()
     wait_for(lambda: not term.is_valid(), "the end of the term")
+
+
+class Subclass(leasehold.Group):
+    def __init__(self):
+        """It belongs to no service."""
+
+
+class Proxy:
+    def __init__(self, group):
+        self.group = group
+
+    def __getattr__(self, name):
+        return getattr(self.group, name)
+
+
+STAND_INS = {"plain": types.SimpleNamespace, "subclass": Subclass}
+MOCKS = {
+    "mock": mock.Mock,
+    "magic": mock.MagicMock,
+    "spec": lambda: mock.Mock(spec=leasehold.Group),
+    "autospec": lambda: mock.create_autospec(leasehold.Group, instance=True),
+    "autospec_of_object": lambda: mock.create_autospec(types.SimpleNamespace(_failed_checks={})),
+    "async": lambda: mock.AsyncMock(_election=mock.Mock()),
+    "async_spec": lambda: mock.AsyncMock(spec=leasehold.Group),
+}
+
+
+@pytest.mark.filterwarnings("error")  # such as a coroutine that is never awaited
+@pytest.mark.parametrize(("kind", "sealed"), [*((kind, False) for kind in STAND_INS | MOCKS), *((kind, True) for kind in MOCKS)])
+def test_the_group_may_be_a_stand_in(kind, sealed):
+    group = (STAND_INS | MOCKS)[kind]()
+    group.name, group.term = "reports", mock.Mock()
+    terms = leasehold.Term(group, 1, 7, "uid"), leasehold.ThreadTerm(group, 1, 7, "uid", threading.Event())
+    if sealed:
+        mock.seal(group)
+
+    for term in terms:
+        group.term.return_value = term
+        assert term.check() == 7
+        group.term.return_value = None
+        with pytest.raises(leasehold.TermEnded, match="reports"):
+            term.check()
 
 
 class FailedChecks(Package):
@@ -78,6 +123,16 @@ class FailedChecks(Package):
         self.assertEqual(self.with_threads(lambda term: swallow(term, 10)), 1)
         self.assertIn("`except Exception`", self.warnings[0])
         self.assertIn(f"{__file__}:{swallow.__code__.co_firstlineno + 3}:", self.warnings[0])
+
+    def test_a_subclass_of_group_warns(self):
+        def rest(term):
+            term.group.__class__ = Subclass
+            swallow(term, 10)
+
+        self.assertEqual(self.with_threads(rest), 1)
+
+    def test_a_proxy_of_the_group_warns(self):
+        self.assertEqual(self.with_threads(lambda term: swallow(leasehold.Term(Proxy(term.group), term.number, term.token, term.lock_uid), 10)), 1)
 
     def test_each_term_warns_once(self):
         self.assertEqual(self.with_threads(lambda term: swallow(term, 100), terms=2), 2)

@@ -1,6 +1,7 @@
 """Groups, their terms, and events."""
 from __future__ import annotations
 
+import contextlib
 import ctypes
 import dataclasses
 import datetime
@@ -152,14 +153,17 @@ class Term:
         `except Exception` also catches TermEnded. If a loop continues after errors, call check() again in that handler. The tenth
         failure in one task or thread of the work logs a warning, once in a term."""
         if not self.is_valid():
-            if failed := self.group._failed_checks.get(self.number):
+            # A test's stand-in for the group has no counts, or a mock of them. A mock with `spec` would pass isinstance().
+            counts = getattr(self.group, "_failed_checks", None)
+            if type(counts) is dict and (failed := counts.get(self.number)):
                 failed.add(sys._getframe().f_back)
             raise self._end()
         return self.token
 
     def _end(self) -> TermEnded:
         error = TermEnded(f"this process does not lead {self.group.name} any more")
-        error._election = self.group._election()
+        with contextlib.suppress(AttributeError):  # a test's stand-in for the group may have only the public names
+            error._election = self.group._election()
         return error
 
 
