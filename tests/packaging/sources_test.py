@@ -8,6 +8,7 @@ from __future__ import annotations
 import hashlib
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -87,6 +88,39 @@ class Sources(unittest.TestCase):
         self.vendor.write_text("| `jansson` | 2.14-1 | `src/` |\n")
         self.assertEqual(self.run_here("sources.py", "check", "vendor/jansson"),
                          (1, "", "sources: vendor/jansson 2.14-1 is behind Debian's 2.14-2: copy the new files to bindings/rust/leasehold-sys/vendor/jansson\n"))
+
+    def test_an_old_crate_stops_no_build(self) -> None:
+        """The image does not contain the files of the crate, and `make update-sources` cannot renew them."""
+        root = self.folder.parent
+        shutil.copy(PACKAGING.parent / "Makefile", root)
+        for script in ("scripts/deps.sh", "packaging/static.sh", "packaging/package.sh"):
+            (root / script).parent.mkdir(exist_ok=True)
+            (root / script).write_text('#!/bin/sh\necho "$0"\n')
+            (root / script).chmod(0o755)
+        self.vendor.write_text("| `jansson` | 2.14-1 | `src/` |\n| `libyaml` | 0.2.5-1 | `src/` |\n")
+        for name in ("jansson", "libyaml"):
+            (self.folder / name).write_text(f"Package: {name}\nVersion: 99-1\nChecksums-Sha256:\n 0d 2019 {name}_99-1.dsc\n")
+        lists = self.folder / "source-apt.sh"  # the packages of this machine are behind, too
+        lists.write_text('#!/bin/sh\ncat "$(dirname "$0")/$5"\n')
+
+        def run(command: str) -> subprocess.CompletedProcess[str]:
+            return subprocess.run(command, shell=True, cwd=root, env={"PATH": os.environ["PATH"]}, capture_output=True, text=True)
+
+        in_dockerfile, = re.findall(r"^RUN (make .*)", (PACKAGING.parent / "Dockerfile").read_text(), re.M)
+        for command, pins in ((in_dockerfile, OLD), ("make release", NEW), ("make release-native", NEW)):
+            with self.subTest(command):
+                self.pins.write_text(pins)
+                done = run(command)
+                self.assertEqual(done.returncode, 0, done.stderr)
+                self.assertIn("package.sh", done.stdout)
+
+        self.pins.write_text(OLD)
+        for command, behind in (("make release", "openssl"), ("make release-native", "openssl"), ("make check-sources", "vendor/jansson")):
+            with self.subTest(command, behind=behind):
+                done = run(command)
+                self.assertNotEqual(done.returncode, 0)
+                self.assertIn(f"sources: {behind} ", done.stderr)
+                self.assertNotIn("package.sh", done.stdout)
 
     def test_no_lists(self) -> None:
         """What cannot be compared is not current."""
