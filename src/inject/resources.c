@@ -119,7 +119,7 @@ static void choose(struct inject *j, const struct kind *k, json_t *helper, json_
 static void check_storage(struct inject *j)
 {
     json_t *sidecar = tree_find(tree_get(j->pod, "initContainers"), "name", SIDECAR);
-    bool has_room = sidecar && amount(effective(j, storage, sidecar, LIMIT), 0) >= BINARY_MIB * 0x1p20 * 1000;
+    bool has_room = sidecar && amount(effective(j, storage, sidecar, LIMIT), 0) >= (double)BINARY_MIB * 0x1p20 * 1000;
     TREE_EACH (container, tree_get(j->pod, "containers"))
         if (effective(j, storage, container, LIMIT) && !has_room)
             inject_warn(j, "Leasehold takes up to %d MiB of the Pod's limit of " STORAGE ": raise it if it is tight", BINARY_MIB);
