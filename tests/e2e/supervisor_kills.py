@@ -12,7 +12,7 @@ import time
 
 import pytest
 from e2e.puppet_world import STAMPER, STOP_TIMEOUT, WAIT_S, WITH_CHILD, WITH_DAEMON, Puppet, S, needs_root, real_now
-from support.process import alone, is_alive, signal_all, status_of, tree_of
+from support.process import alone, is_alive, name_of, signal_all, status_of, tree_of
 from support.seccomp import ERRNO, forbid
 
 NO_KERNEL = ("no-death-signal", "no-tether")
@@ -259,6 +259,18 @@ def test_work_that_proc_hides_is_stopped():
 def test_hidepid_allows_a_pause_if(words, user):
     with Puppet("pause", *words, prefix=(*HIDEPID, *user)) as run:
         pause(run)
+
+
+@needs_root
+def test_a_daemon_that_proc_hides_is_killed():
+    daemon = "import ctypes, os, time; ctypes.CDLL(None).prctl(4, 0, 0, 0, 0); os.fork() or (os.setsid(), open('hidden', 'w')); time.sleep(600)"
+    with Puppet(worker=(sys.executable, "-Sc", daemon), prefix=(*HIDEPID, *UNPRIVILEGED)) as run:
+        run.start()
+        run.wait("the daemon", (run.folder / "hidden").exists)
+        run.workers = [pid for pid in tree_of(run.process.pid) if name_of(pid) == os.path.basename(sys.executable)]
+        run.send("kill")
+        run.await_death()
+        run.hears("killed")
 
 
 # ---- a worker that may not be signalled ----

@@ -53,6 +53,7 @@ puppet_mutation(sweep_spares_cgroup phases dies[first_term-lone_watchdog_by_cgro
 puppet_mutation(cgroup_kill_does_nothing phases dies[first_term-takeover_by_cgroup])
 puppet_mutation(sweep_reads_no_lists phases dies[first_term-takeover_by_lists])
 puppet_mutation(sweep_never_scans phases dies[first_term-takeover_by_scan])
+puppet_mutation(sweep_spares_hidden_child kills daemon_that_proc_hides)
 trace_mutation(signal_hits_reused_pid supervisor tree)
 puppet_mutation(watchdog_ignores_keeper phases dies[first_term-watchdog_by_scan])
 puppet_mutation(watchdog_spares_keeper deadlines watchdog_kills_the_keeper)
