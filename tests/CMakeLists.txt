@@ -24,12 +24,17 @@ function(label_tests label)
   set_property(TEST ${ARGN} APPEND PROPERTY LABELS ${label})
 endfunction()
 
+# long_tests(TEST...): these tests compute, which can take many minutes on a busy machine with a sanitizer. They stay in their suite.
+function(long_tests)
+  set_property(TEST ${ARGN} PROPERTY TIMEOUT 3000)
+endfunction()
+
 # background_tests(LABEL TEST...): `.ci/run full` runs these tests beside others, so they may take long.
 #   computes  the test never depends on real time, and gets the lowest priority; it belongs to the suite `search`
 #   compiles  the test mostly compiles; it belongs to the suite `packages`
 function(background_tests label)
   label_tests(${label} ${ARGN})
-  set_property(TEST ${ARGN} PROPERTY TIMEOUT 3000)
+  long_tests(${ARGN})
 endfunction()
 
 # No two source files need each other, and modules include only those below.

@@ -4,6 +4,6 @@ endforeach()
 leasehold_unit_test(store size LONG)
 if(TEST unit/store/size)
   # It makes 200,000 objects, which takes a while beside sanitizers.
-  set_tests_properties(unit/store/size PROPERTIES TIMEOUT 600)
+  long_tests(unit/store/size)
   label_tests(search unit/store/size)
 endif()
