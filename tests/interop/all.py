@@ -11,10 +11,10 @@ REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 # In the order in which they begin: the longest first.
 NAMES = ("mixed_fleets", "camel_example", "spring_example", "camel_control", "camel_lock", "outages", "pauses", "copies", "dev_clients",
          "strange_hands", "stages", "kubectl",
-         "controller_runtime", "orders", "pasted_blocks", "update_blocks", "inject_live", "stay_wrapped", "live", "first_step", "gitops", "argocd_plugin",
-         "zones", "credentials", "rights", "releases", "configmap", "members", "hosts", "bindings", "same_answers", "same_writes", "same_authors",
-         "future_stamps", "fencing", "doctor", "prometheus", "inject", "manifests", "kubeconfig_written", "alerts", "inject_saved", "broken_server",
-         "go_sql", "camel_drain", "kubeconfig_flags", "kubeconfig", "static", "versions", "postfix")
+         "controller_runtime", "orders", "pasted_blocks", "removals", "update_blocks", "inject_live", "stay_wrapped", "live", "first_step", "gitops",
+         "argocd_plugin", "zones", "credentials", "rights", "releases", "configmap", "members", "hosts", "bindings", "same_answers", "same_writes",
+         "same_authors", "future_stamps", "fencing", "doctor", "prometheus", "inject", "manifests", "kubeconfig_written", "alerts", "inject_saved",
+         "broken_server", "go_sql", "camel_drain", "kubeconfig_flags", "kubeconfig", "static", "versions", "postfix")
 # The arguments of pytest for those that are not tests/interop/NAME.py.
 ELSEWHERE = {"copies": ["tests/e2e/copies.py", "--real"],
              "bindings": ["tests/e2e/bindings.py::Go"]}

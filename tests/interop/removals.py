@@ -1,0 +1,308 @@
+"""After each removal that the manual prints, the Service reaches the plain Pod, and a new conversion works.
+
+The real server has the real controllers, and deploy/stay-wrapped-policy.yaml. Flux's own library applies the commits. kubectl imitates Argo CD.
+
+    tests/pytest tests/interop/removals.py
+"""
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator
+
+import pytest
+import yaml
+from interop import flux_applier, stay_wrapped
+from interop.controllers import MISSING_IMAGE, PATIENCE_S, Kubelet, cluster_with_pods, lock_of
+from interop.inject import LEADER_LABEL
+from interop.pasted_blocks import CONVERSION, Reader
+from interop.realserver import REPOSITORY
+from support.manual import blocks_of
+from support.process import wait_for
+
+REFERENCE = "reference/inject.md"
+SERVER_SIDE = "--server-side --force-conflicts"
+
+
+@pytest.fixture(scope="module")
+def kubelet() -> Iterator[Kubelet]:
+    with cluster_with_pods() as started:
+        started.server.kubectl("apply", "-f", stay_wrapped.POLICY)
+        app = stay_wrapped.App(started.server, "Deployment")
+        app.apply(app.inject(app.original))
+        wait_for(app.is_protected, "the policy to take effect", PATIENCE_S)
+        yield started
+
+
+def section(page: str, heading: str = "Remove Leasehold") -> str:
+    return (REPOSITORY / "docs" / page).read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
+
+
+def removal_blocks(page: str) -> list[str]:
+    return [block.text for block in blocks_of(page, section(page))]
+
+
+class Remover(Reader):
+    """Has no kuberc, which would hide a missing --server-side."""
+
+    def __init__(self, kubelet: Kubelet, shell: str, tool: str = "kubectl") -> None:
+        super().__init__(kubelet, shell, tool)
+        (self.folder / ".kube/kuberc").unlink()
+
+    def selector(self, name: str = "reports") -> dict[str, str]:
+        return dict(self.find("Service", name)["spec"]["selector"])
+
+    def assert_reaches_the_plain_pod(self, name: str = "reports") -> None:
+        self.settle()
+        selector = self.selector(name)
+        reached = [pod for pod in self.items("Pod") if selector.items() <= pod["metadata"]["labels"].items()]
+        assert [lock_of(pod) for pod in reached] == [None], f"the Service selects {selector}:\n{self.story()}"
+
+        # The policy would take an old leasehold.dev/rollout for a skipped first step.
+        assert "leasehold.dev/rollout" not in self.find("Service", name)["metadata"].get("annotations", {}), self.story()
+
+    def assert_is_removed(self) -> None:
+        self.assert_reaches_the_plain_pod()
+        self.assert_one_worker()
+        assert not self.must(self.kubectl("get roles,rolebindings,serviceaccounts -o name")).stdout
+
+    def assert_is_converted(self, replicas: int) -> None:
+        self.assert_one_worker()
+        assert self.is_converted() and len(self.pods()) == replicas and LEADER_LABEL in self.selector(), self.story()
+
+    def assert_converts(self, step: str) -> None:
+        for replicas in 1, 3:
+            self.must(self.paste(step))
+            self.assert_is_converted(replicas)
+
+
+# ---- Helm ----
+
+
+def step_of(reader: Remover) -> str:
+    return reader.block("helm.md", "--post-renderer-args=inject" if reader.tool == "helm3" else "--server-side=false")
+
+
+def fail_first_step(reader: Remover, *options: str) -> None:
+    """The Pod of the first step never starts, so Helm times out."""
+    words = " ".join(["--wait --timeout=1s", *(f"--post-renderer-args={option}" for option in options)])
+    step = re.sub(r"leasehold:[\d.]+", f"leasehold:{MISSING_IMAGE}", step_of(reader))
+    before = reader.selector()
+    done = reader.paste(step.replace("--post-renderer-args=--live", f"--post-renderer-args=--live {words}"))
+    assert done.returncode != 0 and reader.is_converted() and reader.selector() != before, reader.story()
+
+
+def remove_with_helm(reader: Remover, label: str = LEADER_LABEL) -> None:
+    for block in removal_blocks("helm.md"):
+        reader.must(reader.paste(block.replace(LEADER_LABEL, label)))
+    reader.assert_is_removed()
+
+
+@pytest.mark.parametrize(("helm", "shell"), [("helm3", "zsh"), ("helm4", "bash")])
+def test_helm_after_a_failed_first_step(kubelet: Kubelet, helm: str, shell: str) -> None:
+    reader = Remover(kubelet, shell, helm)
+    reader.install()
+    fail_first_step(reader)
+
+    remove_with_helm(reader)
+    reader.assert_converts(step_of(reader))
+
+
+@pytest.mark.parametrize(("helm", "shell", "installed_by"), [("helm3", "zsh", ""), ("helm4", "bash", "--server-side=false"), ("helm4", "zsh", "")])
+def test_helm_after_a_rejected_rollback(kubelet: Kubelet, helm: str, shell: str, installed_by: str) -> None:
+    """Helm 4 rolls back on the server side if it has installed the release so, and then removes the label by itself."""
+    reader = Remover(kubelet, shell, helm)
+    reader.must(reader.paste(f"helm install -n shop reports ./chart --wait {installed_by}"))
+    reader.convert()
+    reader.assert_stops("helm rollback -n shop reports 1", stay_wrapped.STANDBYS)
+
+    remove_with_helm(reader)
+    reader.assert_converts(step_of(reader))
+
+
+def test_helm_with_another_label(kubelet: Kubelet) -> None:
+    reader = Remover(kubelet, "bash", "helm3")
+    reader.install()
+    fail_first_step(reader, "--label-pod=role=leader")
+    remove_with_helm(reader, "role")
+
+
+def test_helm_can_change_the_selector_on_the_server_side_after_the_patch(kubelet: Kubelet) -> None:
+    """If the patch had a field manager of its own, Helm would report a conflict."""
+    reader = Remover(kubelet, "bash", "helm4")
+    reader.install()
+    fail_first_step(reader)
+    remove_with_helm(reader)
+
+    reader.edit = lambda text: text.replace('"selector": {"app', '"selector": {"tier": "web", "app')
+    reader.must(reader.paste("helm upgrade -n shop reports ./chart --server-side=true"))
+    assert "tier" in reader.selector()
+
+
+# ---- kubectl ----
+
+
+def convert_on_the_server_side(reader: Remover) -> None:
+    reader.must(reader.follow(REFERENCE, "kubectl patch deployment"))
+    reader.assert_converts(reader.block(*CONVERSION).replace("--server-side=false", SERVER_SIDE))
+
+
+def remove_on_the_server_side(reader: Remover) -> None:
+    (block,) = removal_blocks("operating.md")
+    commands = block.split(" &&\n")
+    commands[2] = " ".join([commands[2], *re.findall(r"add `([^`]*)` to the third command", section("operating.md"))])
+    reader.must(reader.paste(" &&\n".join(commands)))
+    reader.assert_is_removed()
+
+
+@pytest.mark.parametrize(("installed_by", "shell"), [("apply --server-side", "bash"), ("create", "zsh"), ("apply", "bash")])
+def test_kubectl_after_a_conversion_on_the_server_side(kubelet: Kubelet, installed_by: str, shell: str) -> None:
+    reader = Remover(kubelet, shell)
+    reader.must(reader.kubectl(f"{installed_by} -f app.yaml"))
+    reader.settle()
+    convert_on_the_server_side(reader)
+
+    remove_on_the_server_side(reader)
+    convert_on_the_server_side(reader)
+
+
+def test_the_policy_would_reject_a_dry_run_on_the_server(kubelet: Kubelet) -> None:
+    """So the removal checks its file on the client."""
+    reader = Remover(kubelet, "bash")
+    reader.convert()
+    reader.assert_stops(reader.removal().replace("--dry-run=client", "--dry-run=server"), stay_wrapped.UNWRAPS)
+
+
+# ---- two workloads ----
+
+
+def with_mailer(kubelet: Kubelet, tool: str) -> Remover:
+    reader = Remover(kubelet, "bash", tool)
+    reader.more_objects = json.loads(json.dumps(reader.manifests()).replace("reports", "mailer"))
+    reader.install()
+    return reader
+
+
+def test_both_deployments_must_be_deleted_first(kubelet: Kubelet) -> None:
+    reader = with_mailer(kubelet, "kubectl")
+    for _ in "first step", "second step":
+        reader.must(reader.follow(REFERENCE, "--live --workload mailer"))
+        reader.settle()
+    done = reader.paste(reader.removal())
+    assert done.returncode != 0 and stay_wrapped.UNWRAPS in done.stderr, reader.story()
+
+    assert "first delete both Deployments" in section(REFERENCE, "Two workloads")
+    reader.must(reader.paste(reader.removal().replace("deployment reports", "deployment reports mailer")))
+    for name in "reports", "mailer":
+        reader.assert_reaches_the_plain_pod(name)
+    assert len(kubelet.take_peak(reader.namespace)) == 2, reader.story()
+
+
+def test_helms_patch_spares_the_service_of_another_workload(kubelet: Kubelet) -> None:
+    reader = with_mailer(kubelet, "helm3")
+    pipe = reader.block(REFERENCE, "-n shop --workload mailer").replace("shop", reader.namespace).replace("REGISTRY/", "")
+    (reader.folder / "both.sh").write_text(pipe)
+    reader.must(reader.follow(REFERENCE, "args=both.sh"))
+
+    _, patch = removal_blocks("helm.md")
+    reader.must(reader.paste(f"kubectl delete -n shop deployment reports --cascade=foreground &&\n{patch}"))
+    assert LEADER_LABEL not in reader.selector() and LEADER_LABEL in reader.selector("mailer")
+
+
+# ---- GitOps ----
+
+
+class Committer(Remover):
+    def sync(self, commit: str) -> None:
+        raise NotImplementedError
+
+    def apply(self, command: str, manifests: str) -> None:
+        (self.folder / "commit.yaml").write_text(manifests)
+        self.must(self.type(f"{command} <commit.yaml"))
+
+    def original(self) -> str:
+        return self.must(self.type("cat app.yaml")).stdout
+
+    def injected(self, options: str = "", image: str = "leasehold:1") -> str:
+        return self.must(self.type(f"leasehold inject app.yaml --image {image} {options}")).stdout
+
+    def prepare(self) -> None:
+        (preparation,) = blocks_of("gitops.md", section("gitops.md", "A preparatory commit"))
+        service, deployment = self.manifests()
+        for part, fields in yaml.safe_load(preparation.text).items():
+            deployment[part] |= fields
+        self.sync(yaml.safe_dump_all([service, deployment]))
+        self.settle()
+
+    def assert_takes_both_steps(self) -> None:
+        for options, replicas in ("", 1), ("--replicas=3", 3):
+            self.sync(self.injected(options))
+            self.assert_is_converted(replicas)
+
+    def remove(self) -> None:
+        """The other steps of the page only stop and resume the sync."""
+        steps = section("gitops.md")
+        (deletion,) = re.findall(r"`(kubectl [^`]*)`", steps)
+        self.must(self.paste(deletion))
+        self.sync(self.original())
+
+        assert "Run the last two commands of [the removal with kubectl]" in steps
+        self.must(self.paste(" &&\n".join(self.removal().split(" &&\n")[-2:])))
+        self.assert_is_removed()
+
+
+class Flux(Committer):
+    def sync(self, commit: str) -> None:
+        self.apply(f"{flux_applier.built()} -config=kubeconfig -namespace={self.namespace}", commit)
+
+
+class Argo(Committer):
+    """An Application with the default options."""
+
+    def options_for(self, sync_options: str) -> str:
+        return ""
+
+    def sync(self, commit: str) -> None:
+        batches: dict[str, list[object]] = {}
+        for one in yaml.safe_load_all(commit):
+            sync_options = one["metadata"].get("annotations", {}).get("argocd.argoproj.io/sync-options", "")
+            batches.setdefault(self.options_for(sync_options), []).append(one)
+        for options, objects in batches.items():
+            self.apply(f"kubectl apply --field-manager=argocd-controller --validate=false {options} -f -", yaml.safe_dump_all(objects))
+
+
+class ServerSideArgo(Argo):
+    """An Application with ServerSideApply=true."""
+
+    def options_for(self, sync_options: str) -> str:
+        return "" if "ServerSideApply=false" in sync_options else SERVER_SIDE
+
+
+@pytest.mark.parametrize("history", ["both steps", "failed first step", "rejected revert"])
+@pytest.mark.parametrize("tool", [Flux, Argo, ServerSideArgo])
+def test_gitops(kubelet: Kubelet, tool: type[Committer], history: str) -> None:
+    reader = tool(kubelet, "bash")
+    reader.prepare()
+    if history == "failed first step":
+        reader.sync(reader.injected(image=f"leasehold:{MISSING_IMAGE}"))
+    else:
+        reader.assert_takes_both_steps()
+    if history == "rejected revert":
+        with pytest.raises(AssertionError, match=f"{stay_wrapped.UNWRAPS}|{stay_wrapped.STANDBYS}"):
+            reader.sync(reader.original())
+    assert LEADER_LABEL in reader.selector()
+
+    reader.remove()
+    reader.prepare()
+    reader.assert_takes_both_steps()
+
+
+def test_argo_must_keep_server_side_apply(kubelet: Kubelet) -> None:
+    reader = ServerSideArgo(kubelet, "bash")
+    reader.prepare()
+    reader.assert_takes_both_steps()
+
+    assert "`ServerSideApply=true`, keep that option" in section("gitops.md")
+    reader.options_for = lambda sync_options: ""
+    with pytest.raises(AssertionError, match=f"the Service selects .*{LEADER_LABEL}"):
+        reader.remove()
