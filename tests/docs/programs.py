@@ -275,6 +275,7 @@ NOT_PLAYED = {
     "it leads four groups, and its work is that of docs/library.md": {"docs/members.md": ["balance="]},
     "the tests have no compiler for it, and docs/reference/builds.md says that no test covers it": {"docs/sidecar.md": ["CancellationTokenSource"]},
     "tests/node/celery_beat.py plays it under `leasehold run`": {"examples/celery/tasks.py": [""]},
+    "it only names the label leasehold.dev/leader, and tests/interop/removals.py runs it": {"docs/helm.md": ["kubectl patch"]},
     "it is a part of a program that is played": {
         "examples/service-c/reports.c": [""], "examples/service-c/reports.h": [""], "examples/service-cpp/reports.hpp": [""],
     },
