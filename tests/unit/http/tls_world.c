@@ -40,7 +40,7 @@ static void front_start_with(struct front *front, const char *certificate, const
     snprintf(port, sizeof port, "%u", front->port);
     assert_int_equal(pipe2(in, O_CLOEXEC), 0);
     assert_int_equal(pipe2(out, O_CLOEXEC), 0);
-    char *arguments[] = { (char *)(uintptr_t) "python",
+    char *arguments[] = { (char *)(uintptr_t)PYTHON,
                           (char *)(uintptr_t)TLS_FRONT,
                           (char *)(uintptr_t) "serve",
                           (char *)(uintptr_t) "--backend",
@@ -171,7 +171,7 @@ int tls_world_make(server_fn *serve)
     strcpy(folder, "/tmp/leasehold-tls-XXXXXX");
     if (!mkdtemp(folder))
         return -1;
-    char *arguments[] = { (char *)(uintptr_t) "python", (char *)(uintptr_t)TLS_FRONT, (char *)(uintptr_t) "certificates", folder, NULL };
+    char *arguments[] = { (char *)(uintptr_t)PYTHON, (char *)(uintptr_t)TLS_FRONT, (char *)(uintptr_t) "certificates", folder, NULL };
     pid_t pid = python(arguments, -1, -1);
     if (waitpid(pid, &status, 0) != pid || status != 0)
         return -1;
