@@ -117,6 +117,10 @@ static void on_open(struct world *w, const struct event *e)
     int at = w->history_count - 1 - back;
     if (w->existed && at >= 0 && w->history[at].version.resource_version)
         deliver_shown(w, e->who, &w->history[at]);
+
+    /* A server never skips the newer states. Only --rollouts bounds the gap that this would cause, so other runs keep the harder case. */
+    for (at++; w->menu.rollouts && at > 0 && at < w->history_count; at++)
+        deliver_shown(w, e->who, &w->history[at]);
 }
 
 void core_watch_broadcast(struct world *w)
