@@ -11,7 +11,7 @@ from interop import stages_world as world
 from interop.realserver import ADMIN, NAMESPACE, REPOSITORY, ApiError
 from interop.stages_world import SECOND, WHOLE, Ours, Program, Stage, boot_ns, standing
 from support import LEASEHOLD
-from support.process import wait_for
+from support.process import alone, wait_for
 
 pytestmark = pytest.mark.usefixtures("audited_server")
 
@@ -316,6 +316,20 @@ class Injected(PodUsers):
         world.server.request("POST", PODS, {"metadata": {"name": "billing"}, "spec": {"containers": [{"name": "c", "image": "c"}]}})
         self.enforce(POLICY, lambda: self.allows("covered", "billing", self.IMAGE))
         self.assertTrue(self.allows("covered", "covered", relabel(x="y")), "a worker may patch its own Pod")
+
+    def test_doctor_passes_under_both_policies(self):
+        pod = "examined-a"
+        self.enforce_both(pod, "examined-b")
+
+        def label_finding(user):
+            words = ["reports", "--label-pod=leasehold.dev/leader=true", f"--identity={pod}", "--kubeconfig", world.server.kubeconfig(user)]
+            done = subprocess.run([*alone(), LEASEHOLD, "doctor", *words], capture_output=True, text=True, check=False)
+            self.assertEqual(done.returncode, 0, done.stdout)
+            return next(line for line in done.stdout.splitlines() if " label: " in line)
+
+        self.assertRegex(label_finding(pod), "^ok ")
+        self.assertFalse(self.is_labelled(pod))
+        self.assertRegex(label_finding("examined-b"), "^warn .* may only change the Pod in which it runs")
 
     def test_labels_only_denies_other_changes(self):
         pod = "denied-a"

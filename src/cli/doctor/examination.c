@@ -30,3 +30,14 @@ void examination_reason(const struct api_answer *answer, char *ret, size_t size)
     else
         snprintf(ret, size, "%s", answer->status ? "the server gives no reason" : answer->message);
 }
+
+struct doctor_write examination_write(const struct api_answer *answer, const char *kind, const char *name,
+                                      char reason[STATUS_MESSAGE_MAX + 1])
+{
+    struct status status = { .code = 0 };
+    bool has_status = answer->status / 100 == 4 && status_parse(answer->body, answer->size, &status) == 0;
+    examination_reason(answer, reason, STATUS_MESSAGE_MAX + 1);
+    return (struct doctor_write){
+        .kind = kind, .name = name, .status = answer->status, .message = reason, .by_admission = has_status && status_is_admission(&status)
+    };
+}

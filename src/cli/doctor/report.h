@@ -5,6 +5,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#define DOCTOR_LABEL_ADVICE "without the label, a Service reaches no Pod: see docs/troubleshooting.md#a-webhook-rejects-the-label"
+
 enum {
     DOCTOR_WHAT_MAX = 32,                               /* bytes of the name of a check with its NUL */
     DOCTOR_TEXT_MAX = 900,                              /* bytes of a finding or an advice with its NUL; longer ones are truncated */

@@ -122,14 +122,18 @@ static void send_request(const struct cluster_client *c, const char *method, con
         return;
     }
 
-    char *text = body ? write_yaml(body) : NULL;
+    bool is_patch = strcmp(method, "PATCH") == 0;
+    const char *type = is_patch ? "application/merge-patch+json" : "application/yaml";
+    char *text = NULL;
+    if (body)
+        text = is_patch ? json_dumps(body, JSON_COMPACT) : write_yaml(body);
     if (body && !text) { /* without its body, a DELETE would lose its precondition */
         *ret = (struct api_answer){ .message = "cannot write the body of the request" };
         return;
     }
 
     for (int tries = 1;; tries++) {
-        api_request(c->api, method, path, body ? "application/yaml" : NULL, text, c->timeout_ns, ret);
+        api_request(c->api, method, path, body ? type : NULL, text, c->timeout_ns, ret);
         if (ret->status != CLUSTER_BUSY || tries == BUSY_TRIES_MAX)
             break;
         api_answer_clear(ret);

@@ -48,7 +48,8 @@ struct cluster_target cluster_target_of(json_t *object);
 /* True unless the object names another namespace. */
 bool cluster_is_in_namespace(const struct cluster_client *c, json_t *object);
 
-/* Sends one request, and repeats it a few times while the server answers 429. `body` may be NULL, and may have verbatim scalars.
+/* Sends one request, and repeats it a few times while the server answers 429. `body` may be NULL, and may have verbatim scalars,
+ * except in a PATCH, which is a merge patch.
  * Returns the object of a successful answer, or a log as a string. The caller frees it. Returns NULL after a failure. */
 json_t *cluster_request(const struct cluster_client *c, const char *method, struct cluster_target target, json_t *body,
                         struct cluster_answer *ret);
