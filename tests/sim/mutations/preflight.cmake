@@ -4,6 +4,8 @@ cli_mutation(preflight_passes_without_cmd preflight run_would_refuse)
 cli_mutation(preflight_passes_without_server preflight out_of_reach)
 cli_mutation(preflight_passes_with_dead_webhook preflight dead_webhook)
 cli_mutation(preflight_updates_the_workload preflight_live writes_only_its_own_objects)
+cli_mutation(preflight_labels_a_pod preflight_live writes_only_its_own_objects)
+cli_mutation(doctor_labels_its_pod doctor leaves_no_label)
 cli_mutation(preflight_leaves_its_objects preflight_live writes_only_its_own_objects)
 
 # A check that fails without a reason.
