@@ -24,6 +24,7 @@ mutation(token_of_another_term 2000 all)
 trace_mutation(release_without_time wire configmap)
 trace_mutation(old_news_believed sim liveness)
 trace_mutation(renewal_waits_for_ever sim liveness)
+trace_mutation(watch_skips_newer_states sim watch)
 trace_mutation(local_lock_held_is_free io local_lock)
 # Rules that the simulator has a stand-in for, broken in what is shipped.
 trace_mutation(terms_clock_first service_state terms)
