@@ -29,6 +29,10 @@ enum {
     HANDOVER_ID_MAX = 32,     /* bytes */
 };
 
+/* How many retry periods a candidate holds back if the request names another one. If the named candidate has not acquired the lock by then,
+ * it has ended. */
+enum { HANDOVER_HOLD_BACK_RETRIES = 3 };
+
 enum handover_answer { HANDOVER_UNANSWERED = 0, HANDOVER_ACCEPTED, HANDOVER_DECLINED };
 
 struct handover_offer {

@@ -34,10 +34,11 @@ static bool reaches_peers(const struct copy *c)
 static bool is_forbidden(const struct copy *c, const struct transport_call *call)
 {
     const char *before[] = { "leases/", "%3D", "=" };
-    for (size_t i = 0; c->forbidden_lock && i < sizeof before / sizeof *before; i++)
+    const char *lock = c->forbidden_writes && strcmp(call->method, "PUT") == 0 ? c->forbidden_writes : c->forbidden_lock;
+    for (size_t i = 0; lock && i < sizeof before / sizeof *before; i++)
         for (const char *at = call->path; (at = strstr(at, before[i]));) {
             at += strlen(before[i]);
-            if (strcspn(at, "?&") == strlen(c->forbidden_lock) && strncmp(at, c->forbidden_lock, strlen(c->forbidden_lock)) == 0)
+            if (strcspn(at, "?&") == strlen(lock) && strncmp(at, lock, strlen(lock)) == 0)
                 return true;
         }
     return false;
@@ -168,7 +169,7 @@ void network_step(struct stage *s)
         deliver_datagrams(s);
 
     struct world *w = host_enter(s->server);
-    for (struct transport_call *call = w->calls; call;)
-        call = disturb(w, call) ? w->calls : call->next;
+    for (struct transport_call *call = w->calls; call;) /* a test may also open services that belong to no copy */
+        call = copy_of(call->member) && disturb(w, call) ? w->calls : call->next;
     host_leave(w);
 }

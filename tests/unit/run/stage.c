@@ -3,6 +3,7 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,6 +11,8 @@
 #include <leasehold/testing.h>
 
 #include "wire/dialect.h"
+#include "wire/handover.h"
+#include "wire/note.h"
 
 enum { ROUNDS_MAX = 200 }; /* at one time: more mean that a copy never comes to rest */
 
@@ -108,6 +111,24 @@ static struct record read_record(const struct stage *s, const struct place *plac
     place->dialect->read(server_lock(w, place), place->group, &record);
     host_leave(w);
     return record;
+}
+
+struct record stage_lease_record(const struct stage *s, const char *name)
+{
+    struct place place = { .dialect = &dialect_lease, .namespace_ = "default" };
+    snprintf(place.name, sizeof place.name, "%s", name);
+    snprintf(place.group, sizeof place.group, "%s", name);
+    return read_record(s, &place);
+}
+
+void stage_request_handover(struct stage *s, const char *name, const char *to)
+{
+    struct handover request = { .token = stage_lease_record(s, name).mark.token };
+    snprintf(request.to, sizeof request.to, "%s", to);
+    char *note = handover_format(&request);
+    write_lease(s, (struct store_request){ .verb = STORE_PATCH, .patch = STORE_PATCH_MERGE, .name = name },
+                note_patch(&dialect_lease, name, "handover", note));
+    free(note);
 }
 
 struct record stage_record(const struct stage *s, const struct copy *c)

@@ -35,16 +35,17 @@ void command_line_free(struct command_line *line);
 struct copy {
     /* Set by the test, at any time. */
     struct program program;
-    uint64_t machine;           /* for --outlive; read at the start */
-    int64_t wall_offset_ns;     /* its wall clock is ahead of the server's by this */
-    bool is_cut_from_server;    /* requests and watches get no answer */
-    bool is_cut_from_peers;     /* datagrams are lost */
-    bool is_deaf_to_peers;      /* only those to it are lost */
-    bool is_keeper_stalled;     /* as by SIGSTOP */
-    bool is_elector_stalled;    /* the same, so it is also cut from the server and its peers */
-    const char *forbidden_lock; /* the server answers requests for this lock with 403; NULL: none */
-    int pod_status;             /* it answers requests for Pods with this status; 0: as usual */
-    bool pod_hangs;             /* it does not answer them */
+    uint64_t machine;             /* for --outlive; read at the start */
+    int64_t wall_offset_ns;       /* its wall clock is ahead of the server's by this */
+    bool is_cut_from_server;      /* requests and watches get no answer */
+    bool is_cut_from_peers;       /* datagrams are lost */
+    bool is_deaf_to_peers;        /* only those to it are lost */
+    bool is_keeper_stalled;       /* as by SIGSTOP */
+    bool is_elector_stalled;      /* the same, so it is also cut from the server and its peers */
+    const char *forbidden_lock;   /* the server answers requests for this lock with 403; NULL: none */
+    const char *forbidden_writes; /* the same, but only for updates */
+    int pod_status;               /* it answers requests for Pods with this status; 0: as usual */
+    bool pod_hangs;               /* it does not answer them */
 
     /* Read by the test. */
     bool runs;
@@ -120,6 +121,11 @@ void stage_hang(struct stage *s, bool hangs);
 /* As kubectl does. With --outlive, no candidate creates its Lease. `patch` is a merge patch. */
 void stage_create_lease(struct stage *s, const char *name);
 void stage_patch_lease(struct stage *s, const char *name, const char *patch);
+
+/* Writes a request as `leasehold transfer` does: the leader of the Lease `name` should hand over to the candidate `to`. */
+void stage_request_handover(struct stage *s, const char *name, const char *to);
+
+struct record stage_lease_record(const struct stage *s, const char *name);
 
 /* Returns the record of a copy's first group, also after the end of the copy. */
 struct record stage_record(const struct stage *s, const struct copy *c);
