@@ -188,6 +188,15 @@ class LongWait(Workers):
             done = self.leasehold("status", name)
             self.assertEqual((done.returncode, f"{name}: the kubelet of a is silent" in done.stderr), (0, name == "present"), done.stderr)
 
+    def test_status_does_not_call_a_kubelet_that_probes_silent(self):
+        content = record("a", heirs=[], heirLeaseMs=0)
+        content["metadata"]["annotations"]["leasehold.dev/unready"] = '{"token":"1","probed":true}'
+        content["spec"]["renewTime"] = now_utc()
+        self.create("g", content)
+        said = self.leasehold("status", "g").stderr
+        self.assertIn("g: Kubernetes has marked the Pod of a unready, so its Service does not reach it", said)
+        self.assertNotIn("silent", said)
+
     def test_the_label_of_camel_is_usual_on_a_configmap(self):
         self.assertEqual(self.leasehold("run", "g", "--lock=configmap", "--", "true").returncode, 0)
         done = self.leasehold("status", "g", "--lock=configmap")

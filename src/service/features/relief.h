@@ -1,4 +1,4 @@
-/* Connects the relief of a leader whose kubelet has stopped (relief_rule.h) to the elections of a service. */
+/* Connects the relief of a leader whose node is unready (relief_rule.h) to the elections of a service. */
 #ifndef LEASEHOLD_SERVICE_FEATURES_RELIEF_H
 #define LEASEHOLD_SERVICE_FEATURES_RELIEF_H
 
@@ -6,5 +6,8 @@
 
 /* False if a takeover by priority would move the lease to a Pod on an unready node. */
 bool relief_allows_preemption(const leasehold_group *g);
+
+/* Returns by how much this candidate lets others go first at a free lock, because its Pod is marked. */
+int64_t relief_delay_ns(const leasehold_group *g);
 
 #endif
