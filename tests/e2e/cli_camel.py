@@ -140,7 +140,8 @@ class Lease(Scenarios, World):
                 "spec": {"holderIdentity": "camel-1", "renewTime": "2024-01-01T00:00:00.000000Z"}}
         before = self.request("POST", LEASES, body)["metadata"]["resourceVersion"]
         _, events = self.stand("g", "a")
-        self.await_warning(events, "provider=camel")
+        advice = self.await_warning(events, "Lease g is labelled provider=camel: ")["reason"]
+        self.assertRegex(advice, "Pods without Leasehold .* remove the label only when all those Pods are gone", "the switch of Spring has no Camel")
         time.sleep(3)
         self.assertEqual(self.lease("g")["metadata"]["resourceVersion"], before, "it was written")
 

@@ -405,6 +405,7 @@ static void a_trial_waits_until_the_pod_can_be_read(void **state)
         pass(20 * S);
         EXPECT(works(a) && !rollout_is_ready(b->elector.elections[0], true, why));
         EXPECT(strstr(why, UNREADABLE_POD) && strstr(why, "`leasehold transfer g --to b"));
+        EXPECT(strstr(why, "if a webhook for Pods fails, repair that first"));
     }
     EXPECT(unreadable_pod_lines == 1);
 
