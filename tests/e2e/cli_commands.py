@@ -1,5 +1,6 @@
 """candidate, status, watch, wait, version, help: against the embedded API server."""
 import json
+import re
 import resource
 import signal
 import subprocess
@@ -35,6 +36,22 @@ class Commands(World):
         self.assertEqual(result.returncode, 2)
         self.assertIn("did you mean 'status'?", result.stderr)
         self.assertEqual(self.leasehold().returncode, 2)
+
+    def test_each_command_has_the_help_that_is_offered(self):
+        overview = self.leasehold("help").stdout
+        self.assertIn("COMMAND --help=all", overview)
+        for command in re.findall(r"(?m)^  ([\w-]+) ", overview):
+            short, whole = self.leasehold(command, "--help"), self.leasehold(command, "--help=all")
+            self.assertEqual(whole.returncode, 0, command)
+            self.assertGreaterEqual(len(whole.stdout), len(short.stdout), command)
+        self.assertIn("--listen", self.leasehold("dev", "--listen=127.0.0.1:0", "--help=all").stdout)
+        self.assertEqual(self.leasehold("dev", "--listen=127.0.0.1:0", "--", "printf", "%s", "--help=all").stdout, "--help=all")
+
+    def test_the_help_of_live_describes_its_own_command(self):
+        inject, preflight = (" ".join(re.search(r"(?m)^ +--live .*\n( {20,}.*\n)*", self.leasehold(command, "--help").stdout)[0].split())
+                             for command in ("inject", "preflight"))
+        self.assertRegex(inject, "print the step that is safe now$")
+        self.assertIn("run a test Pod", preflight)
 
     @pytest.mark.timed
     def test_a_list_of_more_than_64_MiB_is_read_in_pages(self):

@@ -4,8 +4,11 @@
 
 #include "cli/inject/scope.h"
 
-/* The options of `run`, which main() fills in, and then its own. */
-extern struct setting inject_flags[];
+/* The options of `run`, and then their own. The two differ only in the help. */
+extern struct setting inject_flags[], preflight_flags[];
+
+/* Call this before either table is used. */
+void cli_inject_complete_flags(const struct setting *of_run);
 
 /* Does the work of --live, and returns the exit code. The input in `scope` may have refusals. */
 typedef int live_function(const struct call *call, const struct scope *scope);
