@@ -21,6 +21,7 @@ import clients
 import laptop
 import live_pod
 import outlive
+import pod_name
 import stranded
 import switches
 import updates
@@ -33,7 +34,7 @@ from guides import guides
 from hardened import hardened_with_kill, hardened_without_kill
 from interop.kubeconfig_hosts import other_hosts
 from interop.realserver import REPOSITORY
-from kubelet import stopped_kubelet
+from kubelet import cut_off_kubelet, stopped_kubelet
 from node import Node
 from page import Page
 from place import PATIENCE_S, Change, Object, Place, container_of, ensure, now, pod_of, start
@@ -51,7 +52,7 @@ from serving import serving
 from spring import spring_kotlin_without_history, spring_life
 from story import Played, Story
 from support.process import stat_of, wait_for
-from webhook import hung_webhook
+from webhook import hung_webhook, invalid_label
 
 AT_ONCE = 10
 FIRES = 'ALERTS{alertname="LeaseholdNobodyLeads", alertstate="firing"}'
@@ -356,7 +357,7 @@ LONG_TESTS: tuple[Test, ...] = (spring_life, celery_beat, guides, alerts, alerts
                                 preflight_with_helm3, preflight_with_helm4, without_a_manifest, serving, spring_kotlin_without_history)
 TESTS: tuple[Test, ...] = (fast_failover, zone, service, sidecar, sidecar_contrib, sidecar_check, owned_lease, rollout, crash_release, removal, stop_signal, one_of,
                            slots, configmap, pod_age, kubeconfigs, cron_job_is_replaced, cron_job_fails, cron_job_is_interrupted, hung_webhook,
-                           preflight_judge, stopped_kubelet)
+                           invalid_label, preflight_judge, stopped_kubelet, cut_off_kubelet)
 
 
 # ---- the run --------------------------------------------------------------------------------------------------------
@@ -367,7 +368,7 @@ def all_stories() -> dict[str, Story]:
     def by_name(tests: tuple[Test, ...]) -> dict[str, Story]:
         return {test.__name__: test for test in tests}
     return {**by_name(LONG_TESTS), **by_name(laptop.TESTS), **by_name(updates.TESTS), **chart.stories(), **clients.stories(), **by_name(live_pod.TESTS),
-            **by_name(stranded.TESTS), **by_name(switches.TESTS), **by_name(TESTS), **outlive.stories()}
+            **by_name(pod_name.TESTS), **by_name(stranded.TESTS), **by_name(switches.TESTS), **by_name(TESTS), **outlive.stories()}
 
 
 def named(stories: list[Played], *beginnings: str) -> list[Played]:
@@ -383,7 +384,7 @@ def play(node: Node, stories: list[Played], outage_s: float) -> None:
         list(pool.map(Played.go_on, stories))
     print(f"all stories have ended, or wait for a fault of the API server ({time.monotonic() - began:.0f} s)", flush=True)
 
-    for story in named(stories, "stopped_kubelet"):
+    for story in named(stories, "stopped_kubelet", "cut_off_kubelet"):
         story.go_on()
     if paused := named(stories, "chart_hang"):
         chart.hang_server(node)

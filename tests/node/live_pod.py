@@ -1,13 +1,10 @@
 """The Pod of `leasehold preflight --live`, and that the check does no harm: `make node-test ONLY=live`."""
 from __future__ import annotations
 
-import base64
 import contextlib
-import http.server
 import json
 import signal
 import socket
-import ssl
 import subprocess
 import threading
 from collections.abc import Callable, Iterator
@@ -17,6 +14,7 @@ from node import AUDITED, LOOPBACK_API
 from page import PATIENCE_S
 from place import Object, Place, ensure
 from support.process import Timeout, wait_for
+from webhook import mutating
 
 NAME, LABEL = "reports-leasehold-preflight", "leasehold.dev/preflight"
 RBAC = "apis/rbac.authorization.k8s.io/v1"
@@ -127,38 +125,12 @@ def await_line(process: subprocess.Popen[str], text: str) -> None:
 @contextlib.contextmanager
 def webhook(user: User, patch_of: Callable[[Object], list[Object]]) -> Iterator[None]:
     """Changes each new Pod of a check in this namespace."""
-    class Handler(http.server.BaseHTTPRequestHandler):
-        def do_POST(self) -> None:
-            review = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-            request = review.pop("request")
-            patch = [*patch_of(request["object"]), {"op": "add", "path": "/metadata/labels/changed", "value": "yes"}]
-            review["response"] = {"uid": request["uid"], "allowed": True, "patchType": "JSONPatch", "patch": base64.b64encode(json.dumps(patch).encode()).decode()}
-            self.send_response(200)
-            self.send_header("Content-Type", "application/json")
-            self.end_headers()
-            self.wfile.write(json.dumps(review).encode())
+    def marking_patch_of(pod: Object) -> list[Object]:
+        return [*patch_of(pod), {"op": "add", "path": "/metadata/labels/changed", "value": "yes"}]
 
-        def log_message(self, *unused: object) -> None:
-            pass
-
-    place, node = user.place, user.place.node
-    server, context = http.server.ThreadingHTTPServer((LOOPBACK_API, 0), Handler), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    context.load_cert_chain(node.folder / "server.crt", node.folder / "server.key")
-    server.socket = context.wrap_socket(server.socket, server_side=True)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    hooks = "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations"
-    node.request("POST", hooks, {"metadata": {"name": place.name}, "webhooks": [{
-        "name": "test.example.com", "admissionReviewVersions": ["v1"], "sideEffects": "None", "timeoutSeconds": 30,
-        "clientConfig": {"url": f"https://{LOOPBACK_API}:{server.server_port}/", "caBundle": base64.b64encode((node.folder / "ca.crt").read_bytes()).decode()},
-        "namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": place.name}}, "objectSelector": {"matchLabels": {LABEL: "yes"}},
-        "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["pods"]}]}]}, timeout_s=PATIENCE_S)
-    wait_for(lambda: "changed" in create_pod(place, "?dryRun=All")["metadata"]["labels"], "the webhook", PATIENCE_S, 0.5)
-    try:
+    with mutating(user.place, "CREATE", {LABEL: "yes"}, marking_patch_of):
+        wait_for(lambda: "changed" in create_pod(user.place, "?dryRun=All")["metadata"]["labels"], "the webhook", PATIENCE_S, 0.5)
         yield
-    finally:
-        node.request("DELETE", f"{hooks}/{place.name}", timeout_s=PATIENCE_S)
-        server.shutdown()
-        server.server_close()
 
 
 def create_pod(place: Place, query: str = "") -> Object:

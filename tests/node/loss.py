@@ -25,6 +25,7 @@ BRIEF_CUT_S = 120
 WATCH_S = 70  # after its return, the former leader may wait for 64 s before it retries a patch
 RETURN_S = 5
 RELIEF_S = 45  # of failed requests, behind a stopped kubelet
+SLOW_RELIEF_S = 210  # behind one that probes, but cannot report
 
 
 @contextlib.contextmanager
@@ -122,21 +123,29 @@ def returns(node: Node, meter: Meter, sides: list[Side]) -> None:
     on_each(meter, sides, watch)
 
 
-def kubelet(node: Node, meter: Meter, sides: list[Side]) -> None:
+def lose_kubelet(meter: Meter, sides: list[Side], strike: Callable[[], None], relief_s: float) -> None:
     """The containers keep running, and the kubelet does not return. So a plain Deployment ends with two copies."""
     def watch(side: Side) -> None:
         await_replacement(side)
         time.sleep(STAYS_CUT_S)
         side.client.await_only("1")
         meter.record(side, began, copies=2, overlaps=not side.wrapped)
-        meter.check(side, side.client.failed_s(began.at) <= RELIEF_S or not side.wrapped, "no standby has relieved the leader in time")
+        meter.check(side, side.client.failed_s(began.at) <= relief_s or not side.wrapped, "no standby has relieved the leader in time")
 
     began = moment()
-    node.signal_second_kubelet(signal.SIGSTOP)
+    strike()
     on_each(meter, sides, watch)
 
 
-EVENTS = {event.__name__: event for event in (lost, cut, kubelet, returns)}
+def kubelet(node: Node, meter: Meter, sides: list[Side]) -> None:
+    lose_kubelet(meter, sides, lambda: node.signal_second_kubelet(signal.SIGSTOP), RELIEF_S)
+
+
+def unheard(node: Node, meter: Meter, sides: list[Side]) -> None:
+    lose_kubelet(meter, sides, lambda: node.cut_second_kubelet("-A"), SLOW_RELIEF_S)
+
+
+EVENTS = {event.__name__: event for event in (lost, cut, kubelet, unheard, returns)}
 
 
 def main() -> int:

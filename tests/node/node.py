@@ -224,6 +224,10 @@ class Node(RealServer):
         [kubelet] = [pid for pid in tree_of(self.processes[SECOND].pid) if name_of(pid) == "kubelet"]
         os.kill(kubelet, number)
 
+    def cut_second_kubelet(self, change: str) -> None:
+        """`-A` drops the kubelet's packets to the API server, `-D` ends this. The node only forwards those of its Pods, so they pass."""
+        command("nsenter", f"--net={self.second_network}", "iptables", "-t", "mangle", change, "OUTPUT", "-d", API, "-j", "DROP")
+
     def second_route(self, change: str) -> None:
         """`add` cuts it off from the API server, `del` ends this."""
         command("nsenter", f"--net={self.second_network}", self.tools / "bin/busybox", "ip", "route", change, "blackhole", f"{API}/32")

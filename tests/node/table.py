@@ -23,6 +23,7 @@ EVENTS = {
     "lost": "the node is lost",
     "cut": "the node is cut off until its Pod is replaced",
     "kubelet": "the kubelet stops",
+    "unheard": "only the kubelet is cut off",
     "rollout": "a good rollout",
     "exits": "a new version exits",
     "unready": "a new version never gets ready",
