@@ -32,6 +32,8 @@ enum {
 /* How many retry periods a candidate holds back if the request names another one. If the named candidate has not acquired the lock by then,
  * it has ended. */
 enum { HANDOVER_HOLD_BACK_RETRIES = 3 };
+/* How many retry periods a leader holds back after it has handed over to a named candidate, so that the others campaign before it. */
+enum { HANDOVER_STAY_AWAY_RETRIES = 6 };
 
 enum handover_answer { HANDOVER_UNANSWERED = 0, HANDOVER_ACCEPTED, HANDOVER_DECLINED };
 

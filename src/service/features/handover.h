@@ -11,9 +11,6 @@
 
 #include "election/election.h"
 
-/* How many retry periods a leader holds back after it has handed over to a named candidate, so that the others campaign before it. */
-enum { HANDOVER_STAY_AWAY_RETRIES = 6 };
-
 /* True if this candidate would acquire the lock if it were free. */
 bool handover_would_lead(const leasehold_group *g);
 

@@ -48,3 +48,4 @@ endforeach()
 # A slot goes to the candidate that the request names.
 trace_mutation(slot_ignores_request run transfer)
 trace_mutation(slot_kept_for_ever run transfer)
+trace_mutation(slot_kept_blocks_others run transfer)

@@ -179,6 +179,42 @@ static void a_named_standby_that_cannot_write_the_lock_leads_another_group(void 
     EXPECT(leader_of(0) == named && leader_of(1) == NONE);
 }
 
+/* Which of two free groups a standby tries first depends on their names, so both take each part. */
+static void a_kept_group_delays_no_other(void **state)
+{
+    for (int kept = 0; kept < GROUPS; kept++) {
+        close_stage(NULL);
+        open_stage(NULL);
+        start_all(*state);
+        int former = leader_of(kept), other = leader_of(1 - kept), named = standby(0), idle = standby(1);
+        crash(standby(2));
+        crash(named);
+        transfer(kept, named);
+        pass(S);
+        stage.copies[former].is_elector_stalled = true;
+        copy_terminate(&stage.copies[other]);
+        pass(AT_ONCE_MS);
+        EXPECT(leader_of(1 - kept) == idle && leader_of(kept) == NONE);
+    }
+}
+
+static void another_free_group_does_not_bring_the_former_leader_back(void **state)
+{
+    for (int kept = 0; kept < GROUPS; kept++) {
+        close_stage(NULL);
+        open_stage(NULL);
+        start_all(*state);
+        int former = leader_of(kept), other = leader_of(1 - kept), named = standby(0);
+        crash(named);
+        transfer(kept, named);
+        pass(S);
+        stage.copies[former].forbidden_writes = group_names[1 - kept]; /* so it loses the race */
+        copy_terminate(&stage.copies[other]);
+        pass(WAIT_MS - 2 * S);
+        EXPECT(leader_of(1 - kept) != NONE && leader_of(kept) == NONE);
+    }
+}
+
 static void a_release_without_a_request_makes_no_standby_wait(void **state)
 {
     start_all(*state);
@@ -201,6 +237,8 @@ int main(void)
         FOR_ALL(another_standby_replaces_a_dead_or_busy_one),
         FOR_ALL(the_former_leader_returns_if_no_standby_lives),
         FOR_RUN(a_named_standby_that_cannot_write_the_lock_leads_another_group),
+        FOR_RUN(a_kept_group_delays_no_other),
+        FOR_RUN(another_free_group_does_not_bring_the_former_leader_back),
         FOR_RUN(a_release_without_a_request_makes_no_standby_wait),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -73,6 +73,21 @@ static void only_handovers_for_relief_count_and_no_failed_read_hides_them(void *
     assert_true(relief_is_wanted(&r, at(1140)));
 }
 
+static void only_the_first_failed_read_of_a_mark_is_repeated_soon(void **state)
+{
+    (void)state;
+    struct relief r = { 0 };
+    reads_while_probed(&r, 0, POD_READY);
+    reads_while_probed(&r, 60, POD_UNKNOWN);
+    assert_false(relief_begin_read(&r, true, false, at(65)));
+
+    reads_while_probed(&r, 120, POD_MARKED);
+    reads_while_probed(&r, 240, POD_UNKNOWN);
+    assert_true(relief_begin_read(&r, true, false, at(245)));
+    reads_while_probed(&r, 245, POD_UNKNOWN);
+    assert_false(relief_begin_read(&r, true, false, at(255)));
+}
+
 static void the_recovery_begins_with_the_probe_if_reads_have_failed(void **state)
 {
     (void)state;
@@ -101,6 +116,7 @@ int main(void)
         cmocka_unit_test(a_mark_despite_probes_counts_from_two_minutes_on),
         cmocka_unit_test(a_mark_after_a_long_gap_must_last_again),
         cmocka_unit_test(only_handovers_for_relief_count_and_no_failed_read_hides_them),
+        cmocka_unit_test(only_the_first_failed_read_of_a_mark_is_repeated_soon),
         cmocka_unit_test(the_recovery_begins_with_the_probe_if_reads_have_failed),
         cmocka_unit_test(a_standby_must_have_been_ready_since_the_note),
     };
