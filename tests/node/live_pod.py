@@ -2,7 +2,6 @@
 from __future__ import annotations
 
 import contextlib
-import json
 import signal
 import socket
 import subprocess
@@ -10,7 +9,7 @@ import threading
 from collections.abc import Callable, Iterator
 
 from images import STATIC
-from node import AUDITED, LOOPBACK_API
+from node import AUDITED
 from page import PATIENCE_S
 from place import Object, Place, ensure
 from support.process import Timeout, wait_for
