@@ -41,7 +41,7 @@ class Crash(Workers):
         super().setUp()
         self.victim = self.folder / "victim"
         self.victim.write_bytes(bytes(4))
-        sanitizer = self.environment.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"
+        sanitizer = self.environment.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0:handle_sigill=0:handle_sigtrap=0"  # they crash on purpose
         self.planted = {**self.environment, "LD_PRELOAD": str(PROGRAMS / "tests/libfailing_clock.so"), "FAILING_CLOCK": str(self.victim),
                         "ASAN_OPTIONS": sanitizer}
         self.groups = (f"g{number}" for number in range(100))
