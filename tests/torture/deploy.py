@@ -156,9 +156,9 @@ class Scene:
         holders = [holder(one) for one in versions]
         if not seconds or NEW_POD not in holders:
             return
-        acquired = holders.index(NEW_POD)
+        acquired, short_lease_s = holders.index(NEW_POD), note(self.record, "term").get("heirLeaseMs", 0) / 1000
         facts = Overlap(seconds, after_edit_s=old[0][1] - self.edited, lease_s=self.record["spec"]["leaseDurationSeconds"],
-                        short_lease_s=note(self.record, "term").get("heirLeaseMs", 0) / 1000, leader_hears=leader not in self.deaf,
+                        short_lease_s=short_lease_s, has_shorter_lease=short_lease_s > LONGEST_LEASE_S, leader_hears=leader not in self.deaf,
                         heir_reaches_server=bool(self.heirs() & self.silent), could_see_leader=leader in holders[:acquired],
                         found=state(versions[acquired - 1]), outlives=bool(self.world.outlive), has_waited=new[0][0] - self.pod_began >= LONGEST_LEASE_S,
                         heirs_are_cut_off=bool(self.heirs()) and {leader, *self.heirs()} <= self.deaf)

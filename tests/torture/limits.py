@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-NEWCOMER, UNINFORMED_HEIRS = LIMITS = ("newcomer", "uninformed-heirs")
+NEWCOMER, LONGER_LEASE, UNINFORMED_HEIRS = LIMITS = ("newcomer", "longer-lease", "uninformed-heirs")
 NOTICE_S = 1.0  # the manual says milliseconds; the rest is for a busy machine
 
 
@@ -23,6 +23,7 @@ class Overlap(NamedTuple):
     found: str  # what the candidate has replaced: missing, empty, released or held
     outlives: bool  # it has --outlive
     has_waited: bool  # for its short lease
+    has_shorter_lease: bool  # a slow server has made the short lease of the leader longer than that
     heirs_are_cut_off: bool  # the leader has heirs, and neither they nor the leader heard from the API server
     heir_reaches_server: bool  # only the watch of that heir was silent
 
@@ -42,5 +43,8 @@ def limit_of(overlap: Overlap) -> str | None:
         return NEWCOMER
     # With --outlive no candidate creates the lock. While it waits on an empty one, an heir that sees this ends the work of the leader.
     is_careful = overlap.found == "empty" and overlap.has_waited
+    if is_careful and overlap.has_shorter_lease and overlap.after_edit_s <= overlap.short_lease_s:
+        return LONGER_LEASE
+
     is_brief = not overlap.heir_reaches_server or overlap.seconds <= overlap.short_lease_s * 2 / 3
     return UNINFORMED_HEIRS if is_careful and overlap.heirs_are_cut_off and is_brief else None
