@@ -114,6 +114,8 @@ def pause(w: World, binary: pathlib.Path) -> Tree:
         return sum(line.get("event") == event for line in run.events() + run.log())
 
     def paused_status() -> Any:
+        if not status.exists():  # a thread writes it, which can lag behind the log
+            return None
         found = json.loads(status.read_text())
         return found if found["state"] == "paused" else None
 
