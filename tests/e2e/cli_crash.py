@@ -1,4 +1,4 @@
-"""A process with a broken invariant dies at once, whatever its stderr does, and `run` logs where it broke."""
+"""A process with a broken invariant dies at once, even if its stderr is blocked, and `run` logs where it broke."""
 import contextlib
 import json
 import os

@@ -145,5 +145,5 @@ puppet_mutation(survivor_loses_lease kills a_survivor_keeps_its_keeper)
 puppet_mutation(renewal_ends_keeper_of_survivor kills a_survivor_keeps_its_keeper)
 puppet_mutation(keeper_stays_in_container kills a_survivor_ends_the_container)
 puppet_mutation(container_outlives_refusal kills a_survivor_ends_the_container)
-# A process with a broken invariant dies whatever its stderr does.
+# A process with a broken invariant dies even if its stderr is blocked.
 cli_mutation(crash_writes_to_stderr crash keeps_no_process_of_run_alive)

@@ -37,7 +37,7 @@ static void a_watch_that_begins_with_an_old_state_catches_up(void **state)
     struct world *w = calloc(1, sizeof *w);
     assert_non_null(w);
     world_begin(w, 1, &setup);
-    int who = process_begin(w, 0, "a", 1, ELECTOR_OURS);
+    int process = process_begin(w, 0, "a", 1, ELECTOR_OURS);
     assert_int_equal(world_play(w, LEASE / 5 * 4 + 60 * SIM_S), 0);
 
     driver.arrive = note_and_arrive;
@@ -48,7 +48,7 @@ static void a_watch_that_begins_with_an_old_state_catches_up(void **state)
     int old_beginnings = 0;
     for (int i = 0; i < OPENINGS; i++) {
         seen = (struct seen){ 0 };
-        core_watch_break(w, who, 0);
+        core_watch_break(w, process, 0);
         assert_int_equal(world_play(w, w->now + 10 * SIM_S), 0);
         assert_int_equal(seen.last, newest);
         old_beginnings += seen.first < newest;
