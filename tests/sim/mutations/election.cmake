@@ -8,4 +8,5 @@ foreach(name old_answer_believed late_create_believed restored_record_is_ours re
 endforeach()
 trace_mutation(stamp_reused_for_ever election shared)
 trace_mutation(stamp_seen_by_read_reused election shared)
+trace_mutation(open_writes_share_a_stamp election stamps)
 trace_mutation(failure_never_forgotten election recovery)

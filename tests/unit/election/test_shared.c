@@ -226,6 +226,18 @@ static void the_stamp_of_a_write_that_a_read_has_shown_is_not_used_again(void **
     assert_true(S->write.record.renew_us > stamp_us);
 }
 
+/* The leader may have restored and renewed its record unseen, until an operator applied a backup. */
+static void a_release_after_a_removed_record_starts_a_new_wait(void **state)
+{
+    SHARED();
+    struct record held = stage_marked("b", 15, 0), removed = { .kind = RECORD_ABSENT }, backup = stage_emptied(&held, true);
+    backup.renew_us = 0;
+    AT (0) { begins(); watch_stands(); reads(held, 10); }
+    AT (1) { watch_tells(removed, 11); waits_until(16); }
+    AT (14) { watch_tells(backup, 20); waits_until(29); }
+    AT (17) { clock_ticks(); wants_no_turn(); }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -248,6 +260,7 @@ int main(void)
         cmocka_unit_test(a_release_with_our_mark_is_followed_by_a_write_at_once),
         cmocka_unit_test(a_release_takes_its_turn_too),
         cmocka_unit_test(the_stamp_of_a_write_that_a_read_has_shown_is_not_used_again),
+        cmocka_unit_test(a_release_after_a_removed_record_starts_a_new_wait),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

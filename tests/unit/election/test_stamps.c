@@ -107,6 +107,18 @@ static void after_the_last_second_that_can_be_written_comes_the_clock(void **sta
     assert_int_equal(renews(S), 10);
 }
 
+/* Standbys may have received the second renewal at 3.6 s. If the third looked the same, the leader could count from a later time. */
+static void open_renewals_differ_while_the_clock_is_behind(void **state)
+{
+    STAGE("a");
+    follows_release(S, 120);
+    AT (3.334) { clock_ticks(); asks_write(ELECTION_RENEW, 10); stamp_is(121); write_answers_500(); }
+    AT (3.6) { clock_ticks(); asks_write(ELECTION_RENEW, 10); write_answers_500(); }
+    struct record applied = S->write.record;
+    AT (4.2) { clock_ticks(); asks_write(ELECTION_RENEW, 10); assert_true(S->write.record.renew_us > applied.renew_us); }
+    AT (4.3) { conflict(); reads(applied, 11); leads_until(13.6); }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -117,6 +129,7 @@ int main(void)
         cmocka_unit_test(a_restart_changes_a_whole_second),
         cmocka_unit_test(a_restart_adds_no_second_if_the_acquire_time_shows_it),
         cmocka_unit_test(after_the_last_second_that_can_be_written_comes_the_clock),
+        cmocka_unit_test(open_renewals_differ_while_the_clock_is_behind),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
