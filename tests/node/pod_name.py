@@ -145,6 +145,21 @@ def pod_name_in_a_setting(place: Place) -> None:
     broker.convert()
 
 
+def pod_name_in_leaseholds_variable(place: Place) -> None:
+    """The broker reads POD_NAME, and a setting that the kubelet has made from it. It exits if the two differ."""
+    broker = Broker(place, "/data/$POD_NAME", '[ "$NODE" = "broker@$POD_NAME" ] || exit')
+    container = container_of(broker.workload)
+    setting = {"name": "NODE", "value": "broker@$(POD_NAME)"}
+    container["env"] += [{"name": "POD_NAME", "valueFrom": OWN_NAME}, setting]
+    broker.install()
+
+    for old, new in re.findall(r"replace each `(.*?)` by `(.*?)`", section()):
+        setting["value"] = setting["value"].replace(old, new)
+    (prefix,) = re.findall(r"`(env .*?) CMD`", section())
+    container["command"][:0] = prefix.split()
+    broker.convert()
+
+
 def pod_name_in_a_mount_and_a_selector(place: Place) -> None:
     """The only Service selects the first Pod, so the first step is refused until the user follows the remedy."""
     broker = Broker(place, "/store")
@@ -165,4 +180,4 @@ def pod_name_in_a_mount_and_a_selector(place: Place) -> None:
     broker.convert()
 
 
-TESTS = (pod_name_without_remedy, pod_name_as_host, pod_name_in_a_setting, pod_name_in_a_mount_and_a_selector)
+TESTS = (pod_name_without_remedy, pod_name_as_host, pod_name_in_a_setting, pod_name_in_leaseholds_variable, pod_name_in_a_mount_and_a_selector)
