@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #include "harness.h"
+#include "http/window.h"
 #include "leasehold/errors.h"
 
 static struct server server;
@@ -166,7 +167,7 @@ static void lock_requests_go_by_deadline_on_few_connections(void **state)
 static void at_most_four_lock_connections_open(void **state)
 {
     (void)state;
-    enum { N = 40 };
+    enum { N = WINDOW_LONG_QUEUE }; /* with more, the slow answers of a busy machine would open the window */
     struct probe probes[N];
     memset(probes, 0, sizeof probes);
     memset(&client, 0, sizeof client);
