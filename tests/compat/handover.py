@@ -273,7 +273,7 @@ LATER: tuple[Callable[[Case], None], ...] = (warm, checked, paused, released, sl
 ALL = (outlived, withdrawn, *CASES, *LATER)
 CASES_OF = {"f2666d0": CASES, "b0145bc": CASES + LATER, "11f9713e": ALL, "fc2f3411": ALL, "cefb0b1e": ALL, "8f64b65a": ALL,
             "d1e5e548": ALL, "482f944c": ALL, "9f83da8c": ALL, "1325f121": ALL, "e0d8a023": ALL, "885db5da": ALL, "10986b66": ALL,
-            "01799849": ALL, "1bb3b03a": ALL, "3aa85126": ALL}
+            "01799849": ALL, "1bb3b03a": ALL, "3aa85126": ALL, "cfabdb42": ALL}
 
 
 def play(name: str, scene: Callable[[Case], None], stamper: pathlib.Path, lock: str, first: Version, second: Version) -> str | None:
