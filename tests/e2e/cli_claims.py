@@ -1,6 +1,6 @@
-"""Which PersistentVolumeClaim `inject` and `preflight --live` take for that of the workload."""
+"""Which PersistentVolumeClaim `inject` and `preflight --live` take for that of the workload, and when several nodes can use it."""
 import pytest
-from e2e.live_world import CLAIM, IMAGE, WITH_CLAIM, check, open_namespace, thing
+from e2e.live_world import CLAIM, IMAGE, WITH_CLAIM, check, open_namespace, thing, workload
 
 GOAL = "--replicas=3"
 FOR_ONE_NODE = "volume data is ReadWriteOnce"
@@ -17,8 +17,8 @@ def claim(mode, **metadata):
 
 
 def inject_in_shop(here, *claims):
-    workload = {**WITH_CLAIM, "metadata": {**WITH_CLAIM["metadata"], "namespace": "shop"}}
-    return here.call([*claims, workload], "inject", "app.yaml", IMAGE, GOAL)
+    in_shop = {**WITH_CLAIM, "metadata": {**WITH_CLAIM["metadata"], "namespace": "shop"}}
+    return here.call([*claims, in_shop], "inject", "app.yaml", IMAGE, GOAL)
 
 
 def test_a_namesake_in_another_namespace_hides_no_claim(here):
@@ -41,3 +41,12 @@ def test_preflight_finds_a_claim_that_only_the_cluster_has(here):
     here.server.add(CLAIM)
     said = check(here, [WITH_CLAIM], GOAL, status=1)
     assert FOR_ONE_NODE in said, said
+
+
+@pytest.mark.parametrize("read_only", [False, True])
+@pytest.mark.parametrize("source", ["persistentVolumeClaim", "iscsi"])
+def test_only_a_volume_that_is_read_only_serves_several_nodes(here, source, read_only):
+    both_modes = thing("PersistentVolumeClaim", "data", spec={"accessModes": ["ReadWriteOnce", "ReadOnlyMany"]})
+    one = workload(pod={"volumes": [{"name": "data", source: {"claimName": "data", "readOnly": read_only}}]})
+    done = here.call([both_modes, one], "inject", "app.yaml", IMAGE, GOAL)
+    assert (done.returncode == 0, FOR_ONE_NODE in done.stderr) == (read_only, not read_only), done.stderr

@@ -117,6 +117,7 @@ static void a_writable_persistent_volume_holds_data(void **state)
     (void)state;
     EXPECT("yes", .container = MOUNT);
     assert_null(strstr(output, MARK));
+    EXPECT("yes", .container = MOUNT, .volume = "persistentVolumeClaim: {claimName: data, readOnly: false}");
     EXPECT("yes", .container = MOUNT, .volume = "nfs: {server: files, path: /}");
     EXPECT("yes", .container = MOUNT, .volume = "csi: {driver: files}");
     EXPECT("yes", .container = MOUNT, .volume = "emptyDir: null, " CLAIM);
