@@ -202,7 +202,7 @@ def outlive(w: World, binary: pathlib.Path) -> Tree:
 
 def injection(w: World, binary: pathlib.Path) -> Tree:
     """The names to which other manifests and commands of a user can refer."""
-    objects = inject(w, binary, application(w, "Deployment", "app"), "--outlive=1h")[1]
+    objects = inject(w, binary, application(w, "Deployment", "app", has_volume=True), "--outlive=1h")[1]
     pod = pod_of(objects["Deployment/app"])
     containers: dict[str, Tree] = {
         one["name"]: {"variables": {variable["name"]: "" for variable in one.get("env", [])},

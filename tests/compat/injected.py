@@ -14,14 +14,18 @@ from typing import Any
 from world import PATIENCE_S, World
 
 
-def application(w: World, kind: str, *command: object) -> str:
+def application(w: World, kind: str, *command: object, has_volume: bool = False) -> str:
     """A workload with each kind of probe, and its Service. The server of `w` answers the probes."""
     labels = {"app": "x"}
     container = {"name": "app", "image": "app", "command": [str(word) for word in command], "ports": [{"name": "http", "containerPort": w.server.port}],
                  "startupProbe": {"httpGet": {"path": "/livez", "port": "http"}, "periodSeconds": 1, "timeoutSeconds": 60},
                  "livenessProbe": {"tcpSocket": {"port": "http"}, "timeoutSeconds": 60},
                  "readinessProbe": {"exec": {"command": ["true"]}, "periodSeconds": 1, "timeoutSeconds": 60}}
-    template = {"metadata": {"labels": labels}, "spec": {"containers": [container]}}
+    pod: dict[str, Any] = {"containers": [container]}
+    if has_volume:
+        container["volumeMounts"] = [{"name": "data", "mountPath": "/data"}]
+        pod["volumes"] = [{"name": "data", "nfs": {"server": "files", "path": "/"}}]
+    template = {"metadata": {"labels": labels}, "spec": pod}
     objects = ({"apiVersion": "apps/v1", "kind": kind, "metadata": {"name": "app"}, "spec": {"selector": {"matchLabels": labels}, "template": template}},
                {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "app"}, "spec": {"selector": labels, "ports": [{"port": 80}]}})
     return "\n---\n".join(map(json.dumps, objects))
