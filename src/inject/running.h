@@ -12,6 +12,8 @@ bool running_has_ended(json_t *pod);
 bool running_owns(json_t *workload, json_t *object);
 /* Likewise, but only if the Pod has not ended. */
 bool running_is_pod_of(json_t *workload, json_t *object);
+/* False if the Pod's status shows that its wrapped container does not run, or if the Pod is being deleted. */
+bool running_may_work(json_t *pod);
 /* True if `object` is a Pod that matches the workload's selector, and has not ended. */
 bool running_selects(json_t *workload, json_t *object);
 
@@ -23,6 +25,7 @@ const char *running_option(json_t *arguments, const char *option);
 bool running_is_wrapped(json_t *object);
 bool running_has_plain_container(json_t *object, const char *name);
 bool running_has_releaser(json_t *object);
+bool running_outlives(json_t *object);
 
 /* True if the workload has a label or an annotation with this key. */
 bool running_has_mark(json_t *workload, const char *key);

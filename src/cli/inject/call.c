@@ -89,6 +89,10 @@ static int read_request(const struct arguments *a, struct inject_request *r)
     r->workload = a->values[FLAG_WORKLOAD];
     r->container = a->values[FLAG_CONTAINER];
     r->resources = a->values[FLAG_RESOURCES];
+    if (a->values[FLAG_RECREATE])
+        r->recreate = INJECT_RECREATE_YES;
+    else if (a->switched_off[FLAG_RECREATE])
+        r->recreate = INJECT_RECREATE_NO;
     r->no_sidecar = a->values[FLAG_NO_SIDECAR] != NULL;
     r->shared_volumes = a->values[FLAG_SHARED] != NULL;
     for (int i = 0; i < a->rest_count; i++)

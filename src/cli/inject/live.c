@@ -214,6 +214,8 @@ static void warn(const struct step_facts *f, const struct step *s)
     if (s->is_in_rollout)
         cli_log("inject", "warning: %s keeps its %d replicas, since a lower number would freeze the rollout that is under way",
                 f->input->name, s->kept_replicas);
+    if (s->warning[0])
+        cli_log("inject", "warning: %s", s->warning);
     TREE_EACH (object, f->input->inputs)
         if (step_undoes(f, object, sentence)) /* no refusal, since the next command of a pipe may convert it */
             cli_log("inject", "warning: %s", sentence);

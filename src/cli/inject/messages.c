@@ -51,12 +51,13 @@ static void print_next_try(const struct inject *j, const struct arguments *a)
     fprintf(stderr, "  %s", program_name);
     for (int i = 0; i < options_end; i++) {
         snprintf(name, sizeof name, "%.*s", (int)strcspn(a->words[i], "="), a->words[i]);
-        if (!json_object_get(j->changes, name))
+        json_t *change = json_object_get(j->changes, name);
+        if (!change)
             messages_print_word(stderr, " ", a->words[i]);
-        else if (!strchr(a->words[i], '='))
+        else if (!strchr(a->words[i], '=') && !json_is_false(change))
             i++; /* its value */
     }
-    json_object_foreach(j->changes, option, value) if (!json_is_null(value))
+    json_object_foreach(j->changes, option, value) if (!json_is_null(value) && !json_is_false(value))
     {
         messages_print_word(stderr, " ", option);
         messages_print_word(stderr, "=", tree_text(value, ""));

@@ -5,7 +5,10 @@
  *   converted with one Pod or Recreate, but without proof     the first step again
  *   converted, with proof                                     the second step; without --replicas, the step that it has
  *
- * The proof is that each Pod of the workload has the lock. Not here: what the input alone forbids (src/inject). */
+ * The proof is that each Pod of the workload has the lock. With --recreate, the second step has Recreate, too, so each release meets
+ * the obstacles of that strategy.
+ *
+ * Not here: what the input alone forbids (src/inject). */
 #ifndef LEASEHOLD_CLI_INJECT_STEP_H
 #define LEASEHOLD_CLI_INJECT_STEP_H
 
@@ -35,6 +38,7 @@ enum step_safety {
 struct step {
     enum step_safety safety;
     char cause[MESSAGE_MAX], remedy[MESSAGE_MAX]; /* unless it is safe */
+    char warning[2 * MESSAGE_MAX + 2];            /* "CAUSE: REMEDY" of what delays a safe step, or "" */
     bool has_proof;
     bool is_idle;        /* the workload is new or unconverted, and has no Pod without the lock */
     int replicas;        /* of the second step; 0: this is the first step */

@@ -50,7 +50,7 @@ struct command {
     const char *example; /* like `usage`; a test runs it */
 };
 
-enum { FLAGS_MAX = 40, OPERANDS_MAX = 1000 };
+enum { FLAGS_MAX = 48, OPERANDS_MAX = 1000 };
 
 enum { OPTIONS_MAX = SETTINGS + FLAGS_MAX + 8 }; /* of one command, with older names and those that all commands have */
 
