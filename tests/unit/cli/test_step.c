@@ -36,6 +36,7 @@ struct example {
     const char *input; /* NULL: an unconverted Deployment with one replica */
     const char *option, *value;
     int replicas;
+    enum inject_recreate recreate;
     const char *workload, *pods; /* of the cluster */
     bool hides_pods, lacks_namespace;
 };
@@ -73,6 +74,10 @@ static void describe(const char *input, const struct step_facts *f, const struct
         append_text(ret, MESSAGE_MAX, " %d", (int)tree_number(j.workload, "spec.replicas", 0));
     if (tree_get(j.options, "--outlive"))
         append_text(ret, MESSAGE_MAX, " outlive");
+    if (tree_annotation(j.workload, "leasehold.dev/recreate")[0])
+        append_text(ret, MESSAGE_MAX, " marked");
+    if (s->warning[0])
+        append_text(ret, MESSAGE_MAX, ", warning: %s", s->warning);
     TREE_EACH (refusal, j.refusals)
         append_text(ret, MESSAGE_MAX, ", but %s", tree_text(refusal, ""));
     inject_free(&j);
@@ -84,6 +89,7 @@ static void decide(struct example e, char ret[MESSAGE_MAX])
     struct step step;
     const char *text = e.input ? e.input : DEPLOYMENT("replicas: 1, ", PLAIN);
     struct inject_request request = { .image = "leasehold", .workload = "app", .replicas = e.replicas, .is_live = true };
+    request.recreate = e.recreate;
     request.options = e.option ? json_pack("{ss}", e.option, e.value) : json_object();
     convert(text, &request, &input);
 
@@ -92,6 +98,7 @@ static void decide(struct example e, char ret[MESSAGE_MAX])
                             .namespace_ = "shop",
                             .names_namespace = !e.lacks_namespace,
                             .cluster_options = " --context=c --namespace=shop",
+                            .now_us = 1, /* just after the time in OVERDUE */
                             .running.workload = parse("value: ", e.workload, ""),
                             .running.pods = e.hides_pods ? NULL : parse("value: [", e.pods, "]") };
     step_decide(&f, &step);
@@ -107,7 +114,7 @@ static void decide(struct example e, char ret[MESSAGE_MAX])
     json_decref(request.options);
 }
 
-/* A safe step must match as a whole, a refusal only in its beginning. */
+/* A safe step must match as a whole, a refusal or a warning only in its beginning. */
 static void expect(int line, const char *wanted, struct example e)
 {
     char found[MESSAGE_MAX];
@@ -325,6 +332,146 @@ static void nothing_is_guessed(void **state)
     EXPECT(FIRST, .lacks_namespace = true, .workload = DEPLOYMENT("", PLAIN));
 }
 
+/* ---- --recreate ---- */
+
+#define YES .recreate = INJECT_RECREATE_YES
+#define NO .recreate = INJECT_RECREATE_NO
+#define OUTLIVE .option = "--outlive", .value = "1h"
+#define THREE "replicas: 3, "
+#define MARKED_IN(status, spec, pod) WORKLOAD("Deployment", "app, annotations: {leasehold.dev/recreate: 'yes'}", spec BY_LABEL, pod, status)
+#define MARKED(spec, pod) MARKED_IN(ROLLED_OUT, RECREATE spec, pod)
+#define AWAITS_PODS(spec, pod) MARKED_IN("observedGeneration: 2", RECREATE spec, pod)
+#define FIRST_MARKED FIRST " marked"
+#define SECOND_MARKED "second Recreate 3 marked"
+
+static void recreate_needs_the_first_step(void **state)
+{
+    (void)state;
+    static const char second[] = MARKED(THREE, LOCKED);
+    EXPECT(FIRST_MARKED, YES, .replicas = 3);
+    EXPECT(FIRST_MARKED, YES, .replicas = 3, .workload = DEPLOYMENT("", PLAIN), .pods = POD(PLAIN));
+    EXPECT(FIRST_MARKED, YES, .replicas = 3, .workload = MARKED("", LOCKED), .pods = POD(LOCKED) "," POD(PLAIN));
+    EXPECT(FIRST_MARKED, YES, .replicas = 1, .workload = AWAITS_PODS("", LOCKED), .pods = POD(PLAIN));
+    EXPECT(FIRST_MARKED, YES, .replicas = 3, .workload = AWAITS_PODS("", LOCKED));
+    EXPECT(SECOND_MARKED, YES, .replicas = 3, .workload = MARKED("", LOCKED), .pods = POD(LOCKED));
+
+    EXPECT("unsafe: the input is the output of the second step", .input = second, .workload = DEPLOYMENT("", PLAIN));
+    EXPECT("unsafe: the input is the output", .input = second, .workload = AWAITS_PODS("", LOCKED));
+    EXPECT("unproven: the input is the output", .input = second);
+    EXPECT(SECOND_MARKED, .input = second, .workload = MARKED("", LOCKED), .pods = POD(LOCKED));
+    EXPECT("first Recreate 3 marked", .input = second, .workload = DEPLOYMENT(THREE, PLAIN), .pods = POD(PLAIN));
+
+    EXPECT("unsafe: app has rolling updates, but its Pod p lacks the lock", YES, .workload = DEPLOYMENT("", LOCKED), .pods = POD(PLAIN));
+    EXPECT("unproven: you may not list the Pods", YES, .hides_pods = true, .workload = AWAITS_PODS(THREE, LOCKED));
+}
+
+static void recreate_stays_until_it_is_switched_off(void **state)
+{
+    (void)state;
+    static const char running[] = MARKED(THREE, LOCKED);
+    EXPECT(SECOND_MARKED, .replicas = 3, .workload = running);
+    EXPECT(SECOND_MARKED, .workload = running);
+    EXPECT(SECOND_MARKED, .input = MARKED("replicas: 5, ", LOCKED), .workload = running);
+    EXPECT(SECOND_MARKED, .input = DEPLOYMENT("replicas: 5, ", LOCKED), .workload = running);
+    EXPECT(SECOND_MARKED, .replicas = 3, .workload = MARKED("", LOCKED));
+    EXPECT(FIRST_MARKED, .workload = MARKED("", LOCKED));
+
+    EXPECT(SECOND, NO, .replicas = 3, .workload = running);
+    EXPECT(SECOND, NO, .workload = running);
+    EXPECT(SECOND, NO, .input = running, .workload = running);
+    EXPECT(FIRST, NO, .workload = MARKED("", LOCKED));
+}
+
+static void the_annotation_counts_only_with_recreate(void **state)
+{
+    (void)state;
+    static const char undone[] = MARKED_IN(ROLLED_OUT, THREE, LOCKED);
+    EXPECT(SECOND, .replicas = 3, .workload = undone);
+    EXPECT(SECOND, .replicas = 3, .workload = undone, .input = undone);
+    EXPECT(SECOND, .replicas = 3, .workload = DEPLOYMENT(RECREATE THREE, LOCKED));
+}
+
+static void a_quick_second_release_is_no_first_step(void **state)
+{
+    (void)state;
+    static const char ends_pods[] = AWAITS_PODS(THREE, RUNS("app, --outlive=1h"));
+    static const char is_unseen[] = MARKED_IN("observedGeneration: 1, updatedReplicas: 3", RECREATE THREE, LOCKED);
+    EXPECT("second Recreate 3 outlive marked", YES, OUTLIVE, .replicas = 3, .workload = ends_pods);
+    EXPECT("second Recreate 3 outlive marked", OUTLIVE, .replicas = 3, .workload = is_unseen);
+    EXPECT("second Recreate 2 outlive marked", OUTLIVE, .replicas = 2, .workload = ends_pods);
+    EXPECT(SECOND_MARKED, .input = DEPLOYMENT("replicas: 5, ", PLAIN), .workload = is_unseen);
+    EXPECT(SECOND_MARKED, .input = DEPLOYMENT("replicas: 1, ", PLAIN) "\n---\n" SCALER, .replicas = 3, .workload = is_unseen);
+
+    /* More Pods and rolling updates must wait, as the policy demands. */
+    EXPECT("first Recreate 3 outlive marked", YES, OUTLIVE, .replicas = 5, .workload = ends_pods);
+    EXPECT("first Recreate 3 outlive", NO, OUTLIVE, .replicas = 3, .workload = ends_pods);
+    EXPECT(FIRST_MARKED, YES, OUTLIVE, .replicas = 3, .workload = AWAITS_PODS("", LOCKED));
+}
+
+#define STUCK(spec) WORKLOAD("Deployment", "app", spec BY_LABEL, LOCKED, "observedGeneration: 2, replicas: 6, updatedReplicas: 3")
+
+static void a_switch_to_recreate_freezes_no_rollout(void **state)
+{
+    (void)state;
+    EXPECT("unsafe: app is in a rollout, which --recreate would freeze together with another number of replicas: give --replicas 3 in", YES,
+           .replicas = 2, .workload = STUCK(THREE));
+    EXPECT("unsafe: app is in a rollout", YES, .replicas = 4, .workload = STUCK(THREE));
+    EXPECT("unsafe: app is in a rollout, which --recreate would freeze together with another number of replicas: leave the input's", YES,
+           .input = DEPLOYMENT("replicas: 0, ", PLAIN), .replicas = 3, .workload = STUCK(THREE));
+
+    EXPECT(SECOND_MARKED, YES, .replicas = 3, .workload = STUCK(THREE));
+    EXPECT(SECOND_MARKED, YES, .workload = STUCK(THREE));
+    EXPECT(SECOND_MARKED, YES, .replicas = 3, .workload = DEPLOYMENT("replicas: 2, ", LOCKED));
+    EXPECT(SECOND_MARKED, YES, .replicas = 3, .workload = STUCK("replicas: 0, "));
+    EXPECT(SECOND_MARKED, YES, .replicas = 3, .workload = STUCK(RECREATE "replicas: 2, ")); /* this can thaw it */
+    EXPECT(SECOND, .replicas = 3, .workload = STUCK("replicas: 2, "));
+}
+
+#define POD_WITH(metadata, pod, status)                                                                                                    \
+    "{kind: Pod, metadata: {name: q, " metadata "labels: {pod-template-hash: h}, ownerReferences: [" OURS "]}, spec: {" pod                \
+    "}, status: {" status "}}"
+#define ENDED POD_WITH("", LOCKED, "phase: Failed")
+#define OVERDUE(pod) POD_WITH("deletionTimestamp: '1970-01-01T00:00:00Z', ", pod, "phase: Running")
+#define ENDING POD_WITH("deletionTimestamp: '1970-01-01T00:00:30Z', ", LOCKED, "phase: Running")
+#define CONTAINER(name, state) POD_WITH("", LOCKED, "phase: Running, containerStatuses: [{name: " name ", state: {" state ": {}}}]")
+#define HAS_ENDED "Pod q has ended, and beside it a rollout with Recreate would leave app without a worker for minutes: first run"
+#define IS_OVERDUE                                                                                                                         \
+    "Pod q has outlasted its grace period, and a rollout with Recreate would wait for it without a worker: wait until it is gone; if its " \
+    "node is lost, "
+
+static void a_release_ends_no_worker_beside_a_leftover(void **state)
+{
+    (void)state;
+    static const char running[] = MARKED(THREE, LOCKED);
+    EXPECT("unsafe: " HAS_ENDED, .workload = running, .pods = POD(LOCKED) "," ENDED);
+    EXPECT("unsafe: " HAS_ENDED, .workload = running, .pods = CONTAINER("app", "running") "," ENDED);
+    EXPECT("unsafe: " HAS_ENDED, .workload = running, .pods = CONTAINER("proxy", "waiting") "," ENDED);
+    EXPECT("unsafe: " HAS_ENDED, YES, .workload = STUCK(THREE), .pods = POD(LOCKED) "," ENDED);
+    EXPECT("unsafe: " IS_OVERDUE "run `kubectl --context=c --namespace=shop delete pod q --force`", .workload = running,
+           .pods = POD(LOCKED) "," OVERDUE(LOCKED));
+    EXPECT("unsafe: " IS_OVERDUE "the Pod may still work without a lock", .workload = running, .pods = POD(LOCKED) "," OVERDUE(PLAIN));
+    EXPECT("unsafe: Pod q has ended, and beside it the first step", YES, .workload = DEPLOYMENT("", PLAIN), .pods = ENDED);
+
+    EXPECT(SECOND_MARKED, .workload = running, .pods = POD(LOCKED) "," ENDING);
+    EXPECT(SECOND_MARKED, .workload = running, .pods = POD(LOCKED) "," POD_OF("{kind: ReplicaSet, name: other-h}", LOCKED, "Failed"));
+    EXPECT("second Recreate 0 marked", .input = DEPLOYMENT("replicas: 0, ", PLAIN), .workload = running, .pods = POD(LOCKED) "," ENDED);
+    EXPECT(SECOND, NO, .workload = running, .pods = POD(LOCKED) "," ENDED);
+    EXPECT(SECOND, .replicas = 3, .workload = DEPLOYMENT(RECREATE, LOCKED), .pods = POD(LOCKED) "," ENDED);
+}
+
+static void without_a_worker_the_way_back_is_open(void **state)
+{
+    (void)state;
+    static const char running[] = MARKED(THREE, LOCKED), warned[] = SECOND_MARKED ", warning: " HAS_ENDED;
+    EXPECT(SECOND_MARKED ", warning: " IS_OVERDUE "run", .workload = AWAITS_PODS(THREE, LOCKED), .pods = OVERDUE(LOCKED));
+    EXPECT(warned, .workload = running, .pods = ENDED);
+    EXPECT(warned, .workload = running, .pods = ENDED "," ENDING);
+    EXPECT(warned, .workload = running, .pods = ENDED "," POD_OF(OURS, LOCKED, "Pending"));
+    EXPECT(warned, .workload = running, .pods = ENDED "," CONTAINER("app", "waiting"));
+    EXPECT(warned, .workload = running, .pods = ENDED "," CONTAINER("app", "terminated"));
+    EXPECT(warned, .workload = running, .pods = ENDED "," POD_OF("{kind: ReplicaSet, name: other-h}", LOCKED, "Running"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -342,6 +489,13 @@ int main(void)
         cmocka_unit_test(the_first_step_must_replace_the_pod),
         cmocka_unit_test(the_first_step_must_start_no_unconverted_pod),
         cmocka_unit_test(nothing_is_guessed),
+        cmocka_unit_test(recreate_needs_the_first_step),
+        cmocka_unit_test(recreate_stays_until_it_is_switched_off),
+        cmocka_unit_test(the_annotation_counts_only_with_recreate),
+        cmocka_unit_test(a_quick_second_release_is_no_first_step),
+        cmocka_unit_test(a_switch_to_recreate_freezes_no_rollout),
+        cmocka_unit_test(a_release_ends_no_worker_beside_a_leftover),
+        cmocka_unit_test(without_a_worker_the_way_back_is_open),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
