@@ -148,6 +148,7 @@ def test_without_a_worker_an_ended_pod_is_only_a_warning(here):
     objects, said = step(here, [WEB], *GOAL)
     assert mode_of(objects) == ("Recreate", 3, True)
     assert "warning: Pod web-abc-left has ended" in said[1]
+    assert "conversion: Pod web-abc-left has ended" in check(here, [WEB], *GOAL)
 
 
 @pytest.mark.parametrize("option", ["--recreate", "--recreate=no"])

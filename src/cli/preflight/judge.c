@@ -59,6 +59,8 @@ void judge_safety(struct doctor_report *r, const struct step_facts *f, const str
         doctor_find(r, s->safety == STEP_UNSAFE ? DOCTOR_FAIL : DOCTOR_WARN, "conversion", "%s", s->cause);
         doctor_advise(r, "%s", s->remedy);
     }
+    if (s->warning[0])
+        add_sentence(r, DOCTOR_WARN, "conversion", s->warning);
     TREE_EACH (object, f->input->inputs)
         if (step_undoes(f, object, sentence))
             add_sentence(r, DOCTOR_FAIL, "conversion", sentence);
