@@ -21,6 +21,7 @@ import clients
 import installer
 import laptop
 import live_pod
+import migrations
 import outlive
 import pod_name
 import stranded
@@ -369,7 +370,8 @@ def all_stories() -> dict[str, Story]:
     def by_name(tests: tuple[Test, ...]) -> dict[str, Story]:
         return {test.__name__: test for test in tests}
     return {**by_name(LONG_TESTS), **by_name(laptop.TESTS), **by_name(updates.TESTS), **chart.stories(), **clients.stories(), **by_name(live_pod.TESTS),
-            **by_name(installer.TESTS), **by_name(pod_name.TESTS), **by_name(stranded.TESTS), **by_name(switches.TESTS), **by_name(TESTS), **outlive.stories()}
+            **by_name(migrations.TESTS), **by_name(installer.TESTS), **by_name(pod_name.TESTS), **by_name(stranded.TESTS), **by_name(switches.TESTS),
+            **by_name(TESTS), **outlive.stories()}
 
 
 def named(stories: list[Played], *beginnings: str) -> list[Played]:
