@@ -18,7 +18,7 @@ import report
 
 HERE = pathlib.Path(__file__).resolve().parent
 MEASURES = [*peers.TIMES, *peers.COSTS]
-SCRIPTS = ["faults", "planes", "events", "groups", "shards", "herd", "servers", "camel", "profile"]  # others that take --build and --json
+SCRIPTS = ["faults", "planes", "events", "groups", "views", "shards", "herd", "servers", "camel", "profile"]  # others that take --build and --json
 PARTS = ["members", *MEASURES, *SCRIPTS]
 
 
@@ -59,7 +59,7 @@ def main():
             failed.append(name)
     pictures.main(options.out, options.out)
     (options.out / "report.md").write_text(report.report(options.out))
-    if not {*wanted} <= {"faults", "events", "shards"}:  # which have printed their own
+    if not {*wanted} <= {"faults", "events", "shards", "views"}:  # which have printed their own
         print(f"\n== goals ({time.monotonic() - began:.0f} s) ==")
         goals.main(options.out)
     if failed:

@@ -11,6 +11,10 @@ set(supervisor_puppet_wraps clock_gettime timer_settime timerfd_settime thread_s
   tree_signal_quick tree_signal freeze_work freeze_thaw cgroup_fork)
 list(TRANSFORM supervisor_puppet_wraps PREPEND -Wl,--wrap=)
 
+# tests/unit/library/test_view_threads.c replaces these functions, also in its mutants.
+set(view_threads_wraps pthread_create leasehold_service_unref cluster_await_change)
+list(TRANSFORM view_threads_wraps PREPEND -Wl,--wrap=)
+
 # What is broken on purpose proves nothing under a sanitizer.
 if(LEASEHOLD_SANITIZE OR LEASEHOLD_COVERAGE)
   set(LEASEHOLD_MUTANTS OFF)
@@ -91,5 +95,8 @@ set_tests_properties(bench/members PROPERTIES TIMEOUT 300 LABELS "bench;search")
 # Many groups or candidates in one process, for bench/groups.py and bench/herd.py.
 add_executable(bench_many_groups ${PROJECT_SOURCE_DIR}/bench/many_groups.c)
 target_link_libraries(bench_many_groups PRIVATE leasehold_flags leasehold::leasehold)
+# The stops of many views, for bench/views.py.
+add_executable(bench_many_views ${PROJECT_SOURCE_DIR}/bench/many_views.c)
+target_link_libraries(bench_many_views PRIVATE leasehold_flags leasehold::leasehold Threads::Threads)
 add_executable(bench_load ${PROJECT_SOURCE_DIR}/bench/load.c)
 target_link_libraries(bench_load PRIVATE leasehold_flags PkgConfig::LEASEHOLD_CURL Threads::Threads)

@@ -1,5 +1,4 @@
 /* Cluster, views and listeners against a development API server, with real threads. */
-#include <dirent.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdatomic.h>
@@ -11,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "mode.h"
 #include "told.h"
 #include "world.h"
 
@@ -20,7 +20,7 @@ static leasehold_cluster *open_cluster(struct world *w, const char *identity)
 {
     leasehold_options *o = world_options(w, identity);
     leasehold_cluster *c = NULL;
-    if (leasehold_cluster_new(&c, o) < 0)
+    if (mode_cluster_new(&c, o) < 0)
         fail_msg("%s", leasehold_options_error(o));
     leasehold_options_unref(o);
     return c;
@@ -335,17 +335,6 @@ static void everything_from_within_a_listener(void **state)
     world_close(w);
 }
 
-static int thread_count(void)
-{
-    int count = 0;
-    DIR *tasks = opendir("/proc/self/task");
-    assert_non_null(tasks);
-    for (const struct dirent *entry = readdir(tasks); entry; entry = readdir(tasks))
-        count += entry->d_name[0] != '.';
-    closedir(tasks);
-    return count;
-}
-
 static void drop_all_within(struct told *t, leasehold_view *v, bool local)
 {
     (void)v;
@@ -360,7 +349,7 @@ static void the_last_reference_is_dropped_within_a_listener(void **state)
     (void)state;
     struct world *w = world_open();
     struct told t;
-    int threads = thread_count();
+    int threads = world_thread_count();
     told_init(&t);
     t.then = drop_all_within;
     t.cluster = open_cluster(w, "a");
@@ -368,8 +357,8 @@ static void the_last_reference_is_dropped_within_a_listener(void **state)
     told_add(&t, t.view, false);
     assert_int_equal(leasehold_cluster_start(t.cluster), 0);
     UNTIL(told_locals(&t) == 1);
-    UNTIL(thread_count() <= threads); /* a thread of the test before can be listed for a moment after it was joined */
-    assert_int_equal(t.ends, 0);      /* no listener is called after the last reference is dropped */
+    UNTIL(world_thread_count() <= threads); /* a thread of the test before can be listed for a moment after it was joined */
+    assert_int_equal(t.ends, 0);            /* no listener is called after the last reference is dropped */
     world_close(w);
 }
 
@@ -602,7 +591,7 @@ static void bad_input_is_refused_with_a_sentence(void **state)
     assert_int_equal(leasehold_options_set(o, "renew-deadline", "2500ms"), 0);
     assert_int_equal(leasehold_options_set(o, "lock-name", "only"), 0);
     assert_int_equal(leasehold_cluster_new(NULL, o), LEASEHOLD_ERR_ARGUMENT);
-    assert_int_equal(leasehold_cluster_new(&c, o), 0);
+    assert_int_equal(mode_cluster_new(&c, o), 0);
     leasehold_options_unref(o);
     assert_int_equal(leasehold_cluster_view(c, "Bad Name", &v), LEASEHOLD_ERR_ARGUMENT);
     assert_int_equal(leasehold_cluster_error(c, sentence, sizeof sentence), 0);

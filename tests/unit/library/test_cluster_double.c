@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "mode.h"
 #include "told.h"
 
 #define SECOND_NS UINT64_C(1000000000)
@@ -24,7 +25,7 @@ static void open_fixture(struct fixture *f)
     leasehold_options *o = leasehold_options_new();
     assert_int_equal(leasehold_options_set(o, "identity", "a"), 0);
     assert_int_equal(leasehold_options_set(o, "selector", "app=x"), 0);
-    assert_int_equal(leasehold_cluster_new(&f->cluster, o), 0);
+    assert_int_equal(mode_cluster_new(&f->cluster, o), 0);
     leasehold_options_unref(o);
     assert_int_equal(leasehold_cluster_view(f->cluster, "g", &f->view), 0);
     f->service = leasehold_cluster_service(f->cluster);
@@ -99,6 +100,38 @@ static void a_server_that_hangs_ends_the_stop_at_its_deadline(void **state)
     assert_int_equal(leasehold_testing_hang(f.service, false), 0);
     UNTIL(leasehold_testing_advance(f.service, SECOND_NS) == 0 && told_locals(&f.told) == 2);
     close_fixture(&f);
+}
+
+/* The first stop does not end. Only with view threads does the second one begin. */
+static void an_outage_stops_two_views(void **state)
+{
+    (void)state;
+    struct fixture f;
+    struct told other;
+    leasehold_view *v = NULL;
+    open_fixture(&f);
+    told_init(&other);
+    assert_int_equal(leasehold_cluster_view(f.cluster, "h", &v), 0);
+    f.told.hold = other.hold = HOLD_END;
+    told_add(&f.told, f.view, false);
+    told_add(&other, v, false);
+    assert_int_equal(leasehold_cluster_start(f.cluster), 0);
+    UNTIL(leasehold_testing_advance(f.service, SECOND_NS) == 0 && told_locals(&f.told) == 1 && told_locals(&other) == 1);
+
+    assert_int_equal(leasehold_testing_hang(f.service, true), 0);
+    assert_int_equal(leasehold_testing_advance(f.service, 10 * SECOND_NS), 0);
+    int stopping = mode_has_view_threads() ? 2 : 1;
+    UNTIL(told_is_held(&f.told) + told_is_held(&other) >= stopping);
+    usleep(50000); /* time for a call that must not begin */
+    assert_int_equal(told_is_held(&f.told) + told_is_held(&other), stopping);
+
+    assert_int_equal(leasehold_testing_hang(f.service, false), 0);
+    told_let_go(&f.told);
+    told_let_go(&other);
+    UNTIL(leasehold_testing_advance(f.service, SECOND_NS) == 0 && told_locals(&f.told) == 2 && told_locals(&other) == 2);
+    leasehold_view_unref(v);
+    close_fixture(&f);
+    assert_int_equal(f.told.ends + other.ends, 4);
 }
 
 static void leaders_collapse_to_the_newest(void **state)
@@ -198,7 +231,7 @@ static void two_views_share_a_config_map(void **state)
     assert_int_equal(leasehold_options_set(o, "lock", "configmap"), 0);
     assert_int_equal(leasehold_options_set(o, "lock-name", "shared"), 0);
     assert_int_equal(leasehold_options_set(o, "identity", "a"), 0);
-    assert_int_equal(leasehold_cluster_new(&f.cluster, o), 0);
+    assert_int_equal(mode_cluster_new(&f.cluster, o), 0);
     leasehold_options_unref(o);
     f.service = leasehold_cluster_service(f.cluster);
     told_init(&f.told);
@@ -220,6 +253,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_loss_is_told_and_the_next_term_waits_for_it),
         cmocka_unit_test(a_server_that_hangs_ends_the_stop_at_its_deadline),
+        cmocka_unit_test(an_outage_stops_two_views),
         cmocka_unit_test(leaders_collapse_to_the_newest),
         cmocka_unit_test(members_are_followed_and_collapse),
         cmocka_unit_test(views_share_the_members),

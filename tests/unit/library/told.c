@@ -87,6 +87,7 @@ void told_let_go(struct told *t)
         return value;                                                                                                                      \
     }
 READ(bool, told_is_held, t->held)
+READ(bool, told_is_inside, t->inside)
 READ(int, told_locals, t->locals)
 READ(int, told_ends, t->ends)
 READ(int, told_calls, t->calls)

@@ -42,6 +42,7 @@ void told_add(struct told *t, leasehold_view *v, bool members);
 void told_let_go(struct told *t);
 /* Reads under the mutex. */
 bool told_is_held(struct told *t);
+bool told_is_inside(struct told *t);
 int told_locals(struct told *t);
 int told_ends(struct told *t);
 int told_calls(struct told *t);

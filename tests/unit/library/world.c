@@ -1,5 +1,6 @@
 #include "world.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <poll.h>
 #include <setjmp.h>
@@ -190,6 +191,21 @@ leasehold_options *world_options(const struct world *w, const char *identity)
     if (getenv("LEASEHOLD_TEST_LOG"))
         leasehold_options_set_log(o, log_line, NULL);
     return o;
+}
+
+int world_thread_count(void)
+{
+    /* It stays open. A new descriptor could have the number of a socket that a service still checks, which ThreadSanitizer reports. */
+    static DIR *tasks;
+    if (!tasks)
+        tasks = opendir("/proc/self/task");
+    assert_non_null(tasks);
+    rewinddir(tasks);
+
+    int count = 0;
+    for (const struct dirent *entry = readdir(tasks); entry; entry = readdir(tasks))
+        count += entry->d_name[0] != '.';
+    return count;
 }
 
 uint64_t world_boot_ns(void)

@@ -51,4 +51,7 @@ void world_turn(leasehold_service *s, uint64_t end_ns);
 
 uint64_t world_boot_ns(void);
 
+/* The threads of this process. One that was joined can be listed for a moment longer. */
+int world_thread_count(void);
+
 #endif

@@ -49,6 +49,7 @@ RETURNS(leasehold_members_unref(inherited(members())), NULL);
 
 /* ---- cluster.h ---- */
 
+FAILS(leasehold_cluster_use_view_threads(inherited(cluster())), LEASEHOLD_ERR_FORKED);
 FAILS(leasehold_cluster_start(inherited(cluster())), LEASEHOLD_ERR_FORKED);
 FAILS(leasehold_cluster_stop(inherited(cluster())), LEASEHOLD_ERR_FORKED);
 FAILS(leasehold_cluster_wait(inherited(cluster()), 0), LEASEHOLD_ERR_FORKED);
