@@ -100,7 +100,7 @@ ROW(leasehold_cluster_view, "limits the number of views")
     for (int i = 0; i < VIEWS_MAX; i++) {
         char name[32];
         snprintf(name, sizeof name, "group-%d", i);
-        CHECK_EQUAL(leasehold_cluster_view(cluster(), name, &views[i]), 0);
+        CHECK_EQUAL(leasehold_cluster_view(default_cluster(), name, &views[i]), 0);
     }
     CHECK_EQUAL(leasehold_cluster_view(cluster(), group_name(), &out.view), LEASEHOLD_ERR_LIMIT);
     for (int i = 0; i < VIEWS_MAX; i++)

@@ -21,7 +21,7 @@ FAILS(leasehold_cluster_use_view_threads(NULL), LEASEHOLD_ERR_ARGUMENT);
 ROW(leasehold_cluster_use_view_threads, "is too late after the first view, also if that is gone")
 {
     leasehold_view *v = NULL;
-    CHECK_EQUAL(leasehold_cluster_view(cluster(), group_name(), &v), 0);
+    CHECK_EQUAL(leasehold_cluster_view(default_cluster(), group_name(), &v), 0);
     CHECK_EQUAL(leasehold_cluster_use_view_threads(cluster()), LEASEHOLD_ERR_STATE);
     CHECK_EQUAL(leasehold_cluster_error(cluster(), out.text, sizeof out.text), 0);
     CHECK(has_text(out.text));
