@@ -1,6 +1,7 @@
 /* Makes the durations of an election from its options. If they contradict each other, explains the first rule that they break. */
 #include <stdio.h>
 
+#include "base/append.h"
 #include "base/bug.h"
 #include "base/time.h"
 #include "settings/durations.h"
@@ -9,6 +10,7 @@
 #include "wire/dialect.h"
 
 enum { PPM = 1000000 };
+enum { LEASE_STEP_S = 5, LEASE_MAX_S = 86400 }; /* an advised lease is a round number, and no longer one is valid */
 #define TENTH INT64_C(100000000)
 
 /* Writes a duration rounded down to tenths of a second. That is safe for an upper limit: a shorter duration is also allowed. */
@@ -152,7 +154,8 @@ static int read_outlive(const leasehold_options *o, struct election_settings *s,
     return 0;
 }
 
-int options_election(const leasehold_options *o, struct election_settings *ret, char message[MESSAGE_MAX])
+/* The result can break a rule, and has neither the priority nor the long lease. */
+static struct election_settings unchecked(const leasehold_options *o)
 {
     const struct dialect *dialect = options_dialect(o);
     struct election_settings s = election_settings_default();
@@ -170,8 +173,6 @@ int options_election(const leasehold_options *o, struct election_settings *ret, 
     s.stamp_unit_us = dialect->stamp_unit_us;
     s.shared_object = dialect->shared;
     s.only_marks_release = dialect->shared;
-    if (priority_read(options_value(o, SETTING_PRIORITY), options_value(o, SETTING_PLACE), &s.priority, message) < 0)
-        return LEASEHOLD_ERR_SETTINGS;
     struct durations defaults = defaults_of(o);
     s = durations_complete(&s, &defaults);
     reserve_cleanup(o, &s);
@@ -182,13 +183,82 @@ int options_election(const leasehold_options *o, struct election_settings *ret, 
         s.learned_stop_max_ns = s.stop_timeout_ns;
     if (o->traits.kills_work && !o->values[SETTING_RENEW_INTERVAL].text)
         s.renew_interval_ns = time_min(s.renew_interval_ns, s.retry_period_ns);
+    return s;
+}
+
+/* ---- advice for a long stop timeout ---- */
+
+/* A stop timeout that nearly fills the lease shortens the derived durations, so that these break another rule. */
+static bool stop_timeout_is_too_long(const leasehold_options *o, const struct election_settings_problem *problem)
+{
+    if (!o->values[SETTING_STOP_TIMEOUT].text)
+        return false;
+
+    leasehold_options without = *o;
+    without.values[SETTING_STOP_TIMEOUT] = (struct setting_value){ .text = NULL };
+    struct election_settings s = unchecked(&without);
+    return problem->error == ELECTION_SETTINGS_NO_TIME_TO_STOP || election_settings_check(&s, NULL) == 0;
+}
+
+/* Returns the shortest longer lease, in seconds, with which the other settings are accepted, and the work survives as long an outage as by
+ * default. Returns 0 if there is none, as when peer-lease, outlive or renew-deadline is in the way. */
+static int sufficient_lease_s(const leasehold_options *o)
+{
+    char text[] = "set", ignored[MESSAGE_MAX]; /* only the number of a duration is read */
+    leasehold_options tried = { .values[SETTING_LOCK] = o->values[SETTING_LOCK], .traits.kills_work = o->traits.kills_work };
+    struct election_settings s = unchecked(&tried);
+    int64_t usual_outage_ns = election_settings_outage_ns(&s);
+    int64_t too_short_s = time_max(options_number(o, SETTING_LEASE_DURATION), options_number(o, SETTING_STOP_TIMEOUT)) / NS_PER_S;
+
+    tried = *o;
+    for (int64_t seconds = (too_short_s / LEASE_STEP_S + 1) * LEASE_STEP_S; seconds <= LEASE_MAX_S; seconds += LEASE_STEP_S) {
+        tried.values[SETTING_LEASE_DURATION] = (struct setting_value){ .text = text, .number = seconds * NS_PER_S };
+        s = unchecked(&tried);
+        bool is_accepted = election_settings_check(&s, NULL) == 0 && read_outlive(o, &s, ignored) == 0;
+        if (is_accepted && election_settings_outage_ns(&s) >= usual_outage_ns)
+            return (int)seconds;
+    }
+    return 0;
+}
+
+static void advise_lease(const leasehold_options *o, char message[MESSAGE_MAX])
+{
+    /* Without peer-lease, a leader assumes that Camel waits for as long as our own lease lasts. */
+    bool may_outlast_camel = options_dialect(o)->shared && !options_number(o, SETTING_PEER_LEASE);
+    int seconds = sufficient_lease_s(o);
+    if (seconds > 0)
+        append_text(message, MESSAGE_MAX, " (lease-duration %ds is enough%s)", seconds,
+                    may_outlast_camel ? ", unless Camel shares the lock" : "");
+}
+
+/* ---- the whole ---- */
+
+static int read_election(const leasehold_options *o, bool advises, struct election_settings *ret, char message[MESSAGE_MAX])
+{
+    struct election_settings s = unchecked(o);
+    if (priority_read(options_value(o, SETTING_PRIORITY), options_value(o, SETTING_PLACE), &s.priority, message) < 0)
+        return LEASEHOLD_ERR_SETTINGS;
+
     struct election_settings_problem problem;
     if (election_settings_check(&s, &problem) < 0) {
         explain(&s, &problem, message);
+        if (advises && stop_timeout_is_too_long(o, &problem))
+            advise_lease(o, message);
         return LEASEHOLD_ERR_SETTINGS;
     }
     if (read_outlive(o, &s, message) < 0)
         return LEASEHOLD_ERR_SETTINGS;
     *ret = s;
     return 0;
+}
+
+int options_election(const leasehold_options *o, struct election_settings *ret, char message[MESSAGE_MAX])
+{
+    return read_election(o, true, ret, message);
+}
+
+bool options_try_election(const leasehold_options *o, struct election_settings *ret)
+{
+    char ignored[MESSAGE_MAX];
+    return read_election(o, false, ret, ignored) == 0;
 }

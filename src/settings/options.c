@@ -48,9 +48,8 @@ static void take_hints(leasehold_options *o, const leasehold_options *from)
 static void derive(leasehold_options *o)
 {
     struct election_settings s;
-    char ignored[MESSAGE_MAX];
     o->renew_deadline[0] = o->retry_period[0] = '\0';
-    if (!o->values[SETTING_LEASE_DURATION].text || options_election(o, &s, ignored) < 0)
+    if (!o->values[SETTING_LEASE_DURATION].text || !options_try_election(o, &s))
         return;
     setting_duration_text(s.renew_deadline_ns, o->renew_deadline);
     setting_duration_text(s.retry_period_ns, o->retry_period);

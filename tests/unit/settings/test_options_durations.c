@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -195,12 +196,88 @@ static void what_was_accepted_still_is(void **state)
     assert_true(accepted > 10000);
 }
 
+/* ---- the lease for a long stop timeout ---- */
+
+#define ADVICE " (lease-duration "
+
+/* `lease_s` replaces the lease duration of `text`, unless it is 0. Returns the outage that the work survives, or -1 after a refusal. */
+static int64_t outage_ns(const char *text, long lease_s, struct program_traits traits, char sentence[MESSAGE_MAX])
+{
+    leasehold_options *o = leasehold_options_new();
+    struct election_settings s;
+    assert_int_equal(options_parse(o, "f", text, strlen(text)), 0);
+    if (lease_s)
+        assert_int_equal(options_set_duration(o, SETTING_LEASE_DURATION, lease_s * 1000 * MS), 0);
+    o->traits = traits;
+    bool is_accepted = options_election(o, &s, sentence) == 0;
+    leasehold_options_unref(o);
+    return is_accepted ? election_settings_outage_ns(&s) : -1;
+}
+
+static void a_refusal_names_a_lease_only_if_one_helps(void **state)
+{
+    (void)state;
+    static const char *const rows[][2] = {
+        { "stop-timeout = 30s", ADVICE "45s is enough)" },
+        { "stop-timeout = 14.19s", ADVICE "30s is enough)" },
+        { "stop-timeout = 10s\nrenew-deadline = 10s", ADVICE "25s is enough)" },
+        { "stop-timeout = 30s\noutlive = 45s\noutlive-key-file = key", ADVICE "45s is enough)" },
+        { "stop-timeout = 30s\nlock = configmap", ADVICE "50s is enough, unless Camel shares the lock)" },
+        { "stop-timeout = 30s\nlock = configmap\npeer-lease = 1m", ADVICE "50s is enough)" },
+        { "stop-timeout = 84675s", ADVICE "86400s is enough)" },
+        { "stop-timeout = 84680s", "" },
+        { "stop-timeout = 30s\noutlive = 44s\noutlive-key-file = key", "" },
+        { "stop-timeout = 30s\npeer-lease = 15s", "" },
+        { "stop-timeout = 30s\nrenew-deadline = 5s", "" },
+        /* The stop timeout is not the cause. */
+        { "renew-deadline = 14.3s", "" },
+        { "stop-timeout = 1s\nlease-duration = 15500ms", "" },
+        { "stop-timeout = 1s\nrenew-deadline = 20s", "" },
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        char sentence[MESSAGE_MAX];
+        assert_int_equal(outage_ns(rows[i][0], 0, (struct program_traits){ 0 }, sentence), -1);
+        const char *advice = strstr(sentence, ADVICE);
+        if (strcmp(advice ? advice : "", rows[i][1]) != 0)
+            fail_msg("%s: %s", rows[i][0], sentence);
+    }
+}
+
+static void expect_sufficient_lease(const char *lock, const char *more, int stop_s, struct program_traits traits)
+{
+    char text[200], sentence[MESSAGE_MAX];
+    int64_t usual_ns = outage_ns(lock, 0, (struct program_traits){ .kills_work = traits.kills_work }, sentence);
+    assert_true(usual_ns > 0);
+
+    snprintf(text, sizeof text, "%s\n%s\nstop-timeout = %ds", lock, more, stop_s);
+    assert_int_equal(outage_ns(text, 0, traits, sentence), -1);
+    const char *advice = strstr(sentence, ADVICE);
+    long lease_s = advice ? strtol(advice + strlen(ADVICE), NULL, 10) : 0;
+    if (outage_ns(text, lease_s, traits, sentence) < usual_ns || outage_ns(text, lease_s - 5, traits, sentence) >= usual_ns)
+        fail_msg("%s: a lease of %ld s is not the shortest that is enough", text, lease_s);
+}
+
+static void the_named_lease_survives_the_usual_outage(void **state)
+{
+    (void)state;
+    static const char *const locks[] = { "lock = lease", "lock = configmap" };
+    static const char *const more[] = { "", "lease-duration = 10s", "kill-margin = 2s", "clock-rate-error = 10%", "retry-period = 3s" };
+    static const struct program_traits traits[] = { { 0 }, { .kills_work = true }, { .kills_work = true, .cleanup_ns = 2000 * MS } };
+    for (int stop_s = 20; stop_s < 7200; stop_s += 1 + stop_s / 4)
+        for (size_t i = 0; i < 30; i++) /* each combination */
+            expect_sufficient_lease(locks[i % 2], more[i % 5], stop_s, traits[i % 3]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_lease_duration_is_enough),     cmocka_unit_test(derived_times_can_be_asked_for),
-        cmocka_unit_test(every_lease_duration_is_enough), cmocka_unit_test(a_cleanup_takes_its_time_from_the_lease),
+        cmocka_unit_test(a_lease_duration_is_enough),
+        cmocka_unit_test(derived_times_can_be_asked_for),
+        cmocka_unit_test(every_lease_duration_is_enough),
+        cmocka_unit_test(a_cleanup_takes_its_time_from_the_lease),
         cmocka_unit_test(what_was_accepted_still_is),
+        cmocka_unit_test(a_refusal_names_a_lease_only_if_one_helps),
+        cmocka_unit_test(the_named_lease_survives_the_usual_outage),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
