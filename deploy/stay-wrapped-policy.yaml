@@ -46,8 +46,14 @@ spec:
   # A manifest or a rollback may choose one image for both. But an installer without a command would run the ENTRYPOINT of that image.
   - name: mayChooseOneImage
     expression: request.?options.?fieldManager.orValue('') != 'kubectl-set' && variables.installers[1].all(i, has(i.command))
-  - name: hasReleaser
-    expression: object.spec.template.spec.?initContainers.orValue([]).exists(c, c.name == 'leasehold-release')
+  # The containers for which the new image was meant: the releaser, and those that had the worker's image, with any tag or digest.
+  - name: untilTag
+    expression: "'^(.*/)?[^:@]*'"  # a colon before the last slash belongs to the registry's port
+  - name: ownContainers
+    expression: >-
+      (dyn(oldObject).spec.template.spec.containers + dyn(oldObject).spec.template.spec.initContainers).filter(c,
+      c.name == 'leasehold-release' ||
+      c.name != 'leasehold-install' && c.image.find(variables.untilTag) == variables.workers[0][0].image.find(variables.untilTag))
   # The old Pods end before a new one starts. More replicas would scale up the old ReplicaSet, even with Recreate.
   - name: endsOldPodsFirst
     expression: >-
@@ -71,9 +77,12 @@ spec:
     messageExpression: >-
       "this update gives the application's image to leasehold-install, which needs Leasehold's: instead of '*', run `kubectl set image -n " +
       request.namespace + ' ' + request.kind.kind.lowerAscii() + '/' + request.name + ' ' +
-      variables.workers[1][0].name + '=' + variables.workers[1][0].image +
-      (variables.hasReleaser ? ' leasehold-release=' + variables.workers[1][0].image : '') +
+      variables.ownContainers.map(c, c.name + '=' + variables.workers[1][0].image).join(' ') +
       '`. If your image has Leasehold, too, pass it as --image to the newest `leasehold inject`'
+    # The server shows this instead if the text above exceeds 5 KiB.
+    message: >-
+      this update gives the application's image to leasehold-install, which needs Leasehold's: instead of '*', name each container that
+      has your image, also leasehold-release
   - expression: variables.wasWrapped || variables.endsOldPodsFirst
     reason: Forbidden
     message: >-

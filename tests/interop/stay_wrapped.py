@@ -20,6 +20,7 @@ POLICY = REPOSITORY / "deploy/stay-wrapped-policy.yaml"
 KINDS = "Deployment", "StatefulSet"
 UNWRAPS, STANDBYS, SKIPS, NO_POD = "removes Leasehold", "reach the standbys", "work beside the leader", "reach no Pod"
 OVERWRITES = "image to leasehold-install"
+DIGEST = "@sha256:" + "0123456789abcdef" * 4
 NUMBERS = itertools.count()
 
 
@@ -78,6 +79,18 @@ class App(Application):
 
     def set_image(self, *words):
         self.kubectl("set", "image", self.workload, *words)
+
+    def follow_advice(self, image):
+        """Tries a star, and runs the command that the policy prints."""
+        with pytest.raises(RuntimeError, match=OVERWRITES) as error:
+            self.set_image(f"*={image}")
+        self.server.kubectl(*shlex.split(re.search(r"`kubectl ([^`]*)`", str(error.value))[1]))
+
+    def add_containers(self, images):
+        """An init container and a container for each image."""
+        pod = self.pod()
+        lists = {key: pod[key] + [{"name": f"{key.lower()}-{at}", "image": image} for at, image in enumerate(images)] for key in ("initContainers", "containers")}
+        self.request("PATCH", self.path, {"spec": {"template": {"spec": lists}}})
 
     def record_revision(self, template):
         """As a controller would, for `kubectl rollout undo --to-revision=1`."""
@@ -261,11 +274,33 @@ def test_neighbours_are_not_affected(app):
 def test_a_star_is_rejected_with_a_command_that_works(app, options, images):
     app.install(*options)
     app.rejects(lambda: app.set_image("*=web:1.0"), OVERWRITES)
-    with pytest.raises(RuntimeError, match=OVERWRITES) as error:
-        app.set_image("*=web:2.0")
-
-    app.server.kubectl(*shlex.split(re.search(r"`kubectl ([^`]*)`", str(error.value))[1]))
+    app.follow_advice("web:2.0")
     assert app.images() == ["leasehold:test", *images]
+
+
+@pytest.mark.parametrize(("repository", "version"), [("web", ""), ("web", ":1.0"), ("team/web", DIGEST), ("registry.test:5000/team/web", f":1.0{DIGEST}"),
+                                                     ("registry.test:5000/web", "")])
+def test_the_command_names_each_container_that_had_the_image(app, repository, version):
+    """The installer has the same repository here, and the releaser another one."""
+    own = [repository + other for other in ("", ":0.9", DIGEST, f":0.9{DIGEST}")]
+    foreign = ["proxy:1.0", f"{repository}-proxy{version}", f"{repository}/proxy{version}", f"mirror.test/{repository.replace(':', '-')}{version}",
+               "registry.test:5000/proxy", "registry.test:5001/web"]
+    app.apply(app.output(repository + version, f"{repository}:leasehold"))
+    app.set_image("leasehold-release=former:1")
+    app.add_containers(own + foreign)
+
+    new = "registry.test:5000/new:2.0"
+    app.follow_advice(new)
+    added = [new] * len(own) + foreign
+    assert app.images() == [f"{repository}:leasehold", new, *added, new, *added]
+
+
+def test_a_command_that_is_too_long_gives_way_to_a_sentence(app):
+    app.install()
+    app.add_containers(["web:1.0"] * 50)
+    app.rejects(lambda: app.set_image(f"*=web{DIGEST}"), OVERWRITES, "name each container")
+    app.follow_advice("web:2.0")
+    assert set(app.images()[1:]) == {"web:2.0"}
 
 
 def test_no_tool_gives_the_image_to_an_installer_without_a_command(app):
