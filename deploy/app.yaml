@@ -14,4 +14,5 @@ spec:
       containers:
       - name: reports
         image: reports-worker:1.0
+        resources: {requests: {cpu: 100m}}
         command: [reports-worker]

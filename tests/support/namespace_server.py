@@ -65,6 +65,8 @@ class NamespaceServer(contextlib.AbstractContextManager["NamespaceServer"]):
         self.version = "v1.34.3"
         self.review_allows = True  # the answer to a SelfSubjectAccessReview
         self.reviews: dict[str, Answer] = {}  # other answers, by the resource that the review asks about
+        self.change_pod: Callable[[Object], object] = lambda spec: None  # as a LimitRange or a webhook does with a new Pod
+        self.log_of: Callable[[str], Answer] = lambda container: (200, PASSING_LOG)
         self._parse = parse
         self._rejections: list[Rejection] = []
         self._uids = itertools.count(1)
@@ -102,7 +104,7 @@ class NamespaceServer(contextlib.AbstractContextManager["NamespaceServer"]):
         if not resource or (name and (resource, name) not in self.objects):
             return failure(404, "not found")
         if part == "log":
-            return 200, PASSING_LOG
+            return self.log_of(urllib.parse.parse_qs(url.query)["container"][0])
         return self._read(request) if method == "GET" else self._write(request)
 
     def _read(self, request: Request) -> Answer:
@@ -121,6 +123,7 @@ class NamespaceServer(contextlib.AbstractContextManager["NamespaceServer"]):
 
         self.add(request.body)
         if request.resource == "pods":
+            self.change_pod(self.objects[key]["spec"])
             ended = {"terminated": {"exitCode": 0, "containerID": "test://1"}}
             statuses = [{"name": container["name"], "state": ended} for container in request.body["spec"]["containers"]]
             self.objects[key]["status"] = {"phase": "Succeeded", "containerStatuses": statuses}

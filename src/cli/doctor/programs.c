@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/program.h"
+#include "cli/client/stop_signal.h"
 #include "cli/doctor/doctor.h"
 #include "inject/preflight.h"
 #include "supervisor/supervisor.h"
@@ -124,11 +125,21 @@ static void examine_capabilities(const struct doctor_run *run, const char *path,
                   container_forbids ? ", and also set allowPrivilegeEscalation: true" : "");
 }
 
+/* Only here is it known whether a variable of the image, or of a Secret, sets the option. */
+static void examine_stop_signal(const struct doctor_run *run, struct doctor_report *r)
+{
+    if (!run->arguments.values[FLAG_STOP_SIGNAL])
+        doctor_find(r, DOCTOR_OK, STOP_SIGNAL_CHECK, "no --stop-signal is set, so Leasehold stops the worker with TERM");
+}
+
 void doctor_examine_command(const struct doctor_run *run, const char *command, struct doctor_report *r)
 {
     char path[PATH_MAX], message[MESSAGE_MAX];
     bool is_found = supervisor_check_command(command, path, sizeof path, message, sizeof message) == 0;
     const char *fault = is_found ? program_fault(command, message) : message;
+
+    if (run->is_preflight)
+        examine_stop_signal(run, r);
 
     if (!is_found && may_be_on_volume(command))
         doctor_find(r, DOCTOR_WARN, "command", "%s is not checked: it may be on a volume whose files this Pod lacks", command);

@@ -1,4 +1,4 @@
-/* What the state, the events and the log of the check's Pod mean. Pure functions. */
+/* What the resources, the state, the events and the logs of the check's Pod mean. Pure functions. */
 #ifndef LEASEHOLD_CLI_PREFLIGHT_OUTCOME_H
 #define LEASEHOLD_CLI_PREFLIGHT_OUTCOME_H
 
@@ -26,6 +26,9 @@ struct outcome {
     const char *container;      /* the container whose log tells more; it points into the Pod. NULL: none */
 };
 
+/* Warns if `container` gets no CPU request. `pod` is the server's answer, so it has what LimitRanges and webhooks add. */
+void outcome_of_resources(json_t *pod, const char *container, struct doctor_report *r);
+
 /* `container` is that of the check. `events` are those of the Pod, the oldest first, or NULL. */
 void outcome_of_pod(json_t *pod, const char *container, json_t *events, int64_t waited_s, struct outcome *ret);
 
@@ -34,6 +37,12 @@ bool outcome_of_log(const char *log, bool is_verbose, struct doctor_report *r);
 
 /* Adds the failure of a Pod that has given no verdict. `log` is that of o->container, or "". */
 void outcome_explain(const struct outcome *o, const char *log, struct doctor_report *r);
+
+/* True if `doctor` has found that no --stop-signal is set. */
+bool outcome_lacks_stop_signal(const struct doctor_report *r);
+
+/* If the log of the releaser names the signal that has stopped it, adds a finding about `image` and returns true. */
+bool outcome_of_releaser(const char *log, const char *image, struct doctor_report *r);
 
 /* True if the check that has these objects has ended, or is past its time limit. `now_us` is the time of the server. */
 bool outcome_is_over(json_t *objects, int64_t now_us);

@@ -1,4 +1,4 @@
-/* Runs the Pod of the check: creates its objects, waits, reads the log, and removes the objects.
+/* Runs the Pod of the check: creates its objects, waits, reads the logs, and removes the objects.
  *
  * Not here: what the Pod's state and log mean (outcome.h), and how it does without missing objects (absent.h). */
 #ifndef LEASEHOLD_CLI_PREFLIGHT_POD_H
@@ -10,6 +10,7 @@
 struct pod_check {
     json_t *objects; /* the documents of `preflight`; they are not changed */
     json_t *input;   /* all objects of the input */
+    json_t *worker;  /* the container as `inject` prints it */
     bool is_new;     /* the workload is not in the cluster */
     bool is_verbose; /* also report the warnings that only the owner of the node could cure */
 };

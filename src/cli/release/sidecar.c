@@ -2,12 +2,16 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/system.h"
 #include "base/thread.h"
+#include "cli/client/stop_signal.h"
 #include "cli/output/log.h"
 #include "cli/release/internal.h"
 
@@ -45,6 +49,20 @@ static bool is_idle(const char *path, uint64_t reported)
     return result < 0 || (result == 1 && claims.nonces[0] == reported);
 }
 
+/* For the Pod of `preflight --live`. No candidate runs there, so there is nothing to release. */
+static int report_stop_signal(void)
+{
+    sigset_t all;
+    int number = 0;
+    sigfillset(&all);
+    pthread_sigmask(SIG_BLOCK, &all, NULL);
+    if (sigwait(&all, &number) != 0)
+        return EXIT_FAILED;
+
+    printf(STOP_SIGNAL_ANSWER "%d\n", number);
+    return EXIT_OK;
+}
+
 int release_keep_running(struct release *r, const char *path)
 {
     static struct follower f; /* the thread runs until the process exits, so it outlives the options, too */
@@ -68,6 +86,9 @@ int release_keep_running(struct release *r, const char *path)
         cli_log(r->command, "cannot start: %s", f.path ? system_call_explain("clone3 or clone", errno, why) : "out of memory");
         return EXIT_FAILED;
     }
+    if (getenv(STOP_SIGNAL_QUESTION)) /* only now, so that the check also tries the start of a releaser */
+        return report_stop_signal();
+
     uint64_t reported = 0; /* the nonce of the candidate that has ended last */
     for (int64_t last_ns = 0;;) {
         struct pollfd fds[] = { { .fd = ends[0], .events = POLLIN }, { .fd = last_ns ? -1 : r->signal_fd, .events = POLLIN } };
