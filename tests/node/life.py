@@ -18,6 +18,7 @@ from typing import Callable
 
 import chart
 import clients
+import image_settings
 import installer
 import laptop
 import live_pod
@@ -371,7 +372,7 @@ def all_stories() -> dict[str, Story]:
         return {test.__name__: test for test in tests}
     return {**by_name(LONG_TESTS), **by_name(laptop.TESTS), **by_name(updates.TESTS), **chart.stories(), **clients.stories(), **by_name(live_pod.TESTS),
             **by_name(migrations.TESTS), **by_name(installer.TESTS), **by_name(pod_name.TESTS), **by_name(stranded.TESTS), **by_name(switches.TESTS),
-            **by_name(TESTS), **outlive.stories()}
+            **by_name(image_settings.TESTS), **by_name(TESTS), **outlive.stories()}
 
 
 def named(stories: list[Played], *beginnings: str) -> list[Played]:
@@ -387,7 +388,7 @@ def play(node: Node, stories: list[Played], outage_s: float) -> None:
         list(pool.map(Played.go_on, stories))
     print(f"all stories have ended, or wait for a fault of the API server ({time.monotonic() - began:.0f} s)", flush=True)
 
-    for story in named(stories, "stopped_kubelet", "cut_off_kubelet"):
+    for story in named(stories, "image_stop_signal", "stopped_kubelet", "cut_off_kubelet"):
         story.go_on()
     if paused := named(stories, "chart_hang"):
         chart.hang_server(node)

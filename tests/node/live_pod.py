@@ -31,6 +31,7 @@ spec:
       containers:
       - name: reports
         image: reports-worker:1.0
+        resources: {requests: {cpu: 10m}}
         command: [sleep, "9999"]
 """
 SECRET = "---\n{apiVersion: v1, kind: Secret, metadata: {name: login}, stringData: {PASSWORD: a}}\n"

@@ -35,8 +35,8 @@ class Page:
     # ---- files ----
 
     def write(self, file: str, manifests: str, change: Change) -> None:
-        """With a change of each Deployment."""
-        objects = self.place.parsed(with_own_images(manifests))
+        """With a change of each Deployment, and with a smaller CPU request, since many stories share the node."""
+        objects = self.place.parsed(with_own_images(manifests).replace("cpu: 100m", "cpu: 10m"))
         for one in objects:
             if one["kind"] == "Deployment":
                 change(one)
