@@ -157,6 +157,15 @@ def test_preflight_prints_the_option(here, option):
     assert f" {option} --replicas=3 " in check(here, [WEB], "--replicas=3", option)
 
 
+def test_preflight_suggests_no_standbys_that_would_freeze_a_rollout(here):
+    stuck = of_kind("Deployment", here.offline([WEB], "--replicas=1"))
+    here.server.add({**stuck, "status": {"replicas": 2, "updatedReplicas": 1}}, pod_of(stuck, "web-abc-0"))
+    assert mode_of(step(here, [WEB], "--recreate")[0]) == ("Recreate", 1, True)
+    assert "--replicas=3" not in check(here, [WEB], "--recreate")
+    assert "--replicas=3" in check(here, [WEB])
+    assert "would freeze" in check(here, [WEB], *GOAL, status=1)
+
+
 def test_a_quota_needs_no_room_for_a_further_pod(here):
     here.run(WEB)
     here.server.add(thing("ResourceQuota", "small", spec={"hard": {"pods": "3"}}, status={"used": {"pods": "1"}}))
