@@ -35,7 +35,7 @@ void inject_mark_recreate(struct inject *j)
     const struct inject_request *r = j->request;
     if (r->recreate == INJECT_RECREATE_YES && !j->recreates)
         refuse_stateful_set(j);
-    tree_annotate(j->workload, MARK, j->recreates ? json_string("yes") : NULL);
+    tree_annotate(j->workload, MARK, j->recreates || r->defers_end_of_recreate ? json_string("yes") : NULL);
 
     bool is_kept = j->recreates && r->recreate == INJECT_RECREATE_AS_BEFORE;
     if (is_kept && r->is_live)

@@ -356,7 +356,8 @@ static void recreate_needs_the_first_step(void **state)
     EXPECT(SECOND_MARKED, YES, .replicas = 3, .workload = MARKED("", LOCKED), .pods = POD(LOCKED));
 
     EXPECT("unsafe: the input is the output of the second step", .input = second, .workload = DEPLOYMENT("", PLAIN));
-    EXPECT("unsafe: the input is the output", .input = second, .workload = AWAITS_PODS("", LOCKED));
+    EXPECT("unsafe: the input is the output", .input = second, .workload = AWAITS_PODS("", LOCKED), .pods = POD(PLAIN));
+    EXPECT("unsafe: the input adds Pods", .input = second, .workload = AWAITS_PODS("", LOCKED));
     EXPECT("unproven: the input is the output", .input = second);
     EXPECT(SECOND_MARKED, .input = second, .workload = MARKED("", LOCKED), .pods = POD(LOCKED));
     EXPECT("first Recreate 3 marked", .input = second, .workload = DEPLOYMENT(THREE, PLAIN), .pods = POD(PLAIN));
@@ -404,7 +405,10 @@ static void a_quick_second_release_is_no_first_step(void **state)
 
     /* More Pods and rolling updates must wait, as the policy demands. */
     EXPECT("first Recreate 3 outlive marked", YES, OUTLIVE, .replicas = 5, .workload = ends_pods);
-    EXPECT("first Recreate 3 outlive", NO, OUTLIVE, .replicas = 3, .workload = ends_pods);
+    EXPECT("first Recreate 3 outlive marked", NO, OUTLIVE, .replicas = 3, .workload = ends_pods);
+    EXPECT("first Recreate 3 marked", NO, .workload = ends_pods);
+    EXPECT("unsafe: the input adds Pods or rolling updates to app, whose rollout has no new Pods yet: wait for `kubectl",
+           .input = MARKED("replicas: 5, ", LOCKED), .replicas = 5, .workload = ends_pods);
     EXPECT(FIRST_MARKED, YES, OUTLIVE, .replicas = 3, .workload = AWAITS_PODS("", LOCKED));
 }
 
