@@ -40,8 +40,8 @@ def play(place: Place, strike: Callable[[], None], repair: Callable[[], None], r
     """A standby on the other node relieves the leader, and keeps the lease when the kubelet returns. Returns the leader's log."""
     node, site = place.node, Website(place, wrapped=True)
     node.start_second()
-    node.await_second()
     try:
+        node.await_second()
         arrange(node, [site])
         leader, startups = holder_of(place.lease(NAME)), len(site.started_in("1"))
         ensure(not has_note(place), "a healthy leader has written the note")
@@ -62,7 +62,7 @@ def play(place: Place, strike: Callable[[], None], repair: Callable[[], None], r
         return place.kubectl("logs", leader, f"--container={NAME}")
     finally:
         node.kill_component(SECOND)
-        node.kubectl("delete", "node", SECOND)
+        node.kubectl("delete", "node", SECOND, "--ignore-not-found")
 
 
 def await_relief(site: Website, began: float, relief_s: float) -> None:

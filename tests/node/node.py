@@ -216,7 +216,8 @@ class Node(RealServer):
                             "--mount-proc", "sh", "-c", script)
 
     def await_second(self) -> None:
-        wait_for(lambda: self.ask(f"node/{SECOND}", "{.status.conditions[?(@.type=='Ready')].status}") == "True", "the second node to be ready", 120, 0.2)
+        wait_for(lambda: self.ask(f"node/{SECOND}", "{.status.conditions[?(@.type=='Ready')].status}") == "True",
+                 lambda: f"the second node to be ready:\n{self._tail(f'{SECOND}.log')}", 120, 0.2)
 
     def signal_second_kubelet(self, number: signal.Signals) -> None:
         """Its containers and their runtime keep running."""
