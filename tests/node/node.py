@@ -9,6 +9,7 @@ import os
 import pathlib
 import signal
 import subprocess
+import time
 from typing import Any
 
 import images
@@ -67,6 +68,17 @@ def cgroup_folders(name: str) -> list[pathlib.Path]:
     if (CGROUPS / "cgroup.controllers").exists():
         return [CGROUPS / name]
     return [folder / name for folder in CGROUPS.iterdir() if folder.is_dir() and not folder.is_symlink()]
+
+
+def remove_cgroups(name: str) -> None:
+    for top in cgroup_folders(name):
+        for folder, _, _ in os.walk(top, topdown=False):
+            for _ in range(50):  # the processes may just be ending
+                try:
+                    os.rmdir(folder)
+                    break
+                except OSError:
+                    time.sleep(0.1)
 
 
 def kernel_setting(name: str) -> str:
@@ -196,8 +208,10 @@ class Node(RealServer):
     def start_second(self) -> None:
         """Starts it (again). The first node is its router."""
         folder = self.folder / SECOND
+        # A boot leaves no cgroups. Each one of a dead container would delay the kubelet by 6 s, and after about 25 s it would exit.
+        remove_cgroups(f"{self.cgroup}/{SECOND}")
+        self.make_cgroup(f"{self.cgroup}/{SECOND}")
         if not folder.exists():
-            self.make_cgroup(f"{self.cgroup}/{SECOND}")
             self.configure(folder, "10.89.0.0/16", f"{self.cgroup}/{SECOND}")
             self.second_network.touch()
             command("unshare", f"--net={self.second_network}", self.tools / "bin/busybox", "ip", "link", "set", "lo", "up")

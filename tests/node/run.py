@@ -10,9 +10,8 @@ import signal
 import subprocess
 import sys
 import tempfile
-import time
 
-from node import BUILD_NODE, CGROUPS, KERNEL, cgroup_folders, kernel_setting
+from node import BUILD_NODE, CGROUPS, KERNEL, cgroup_folders, kernel_setting, remove_cgroups
 from support.process import die_with_parent
 from support.skips import may_skip
 
@@ -29,17 +28,6 @@ def hindrance() -> str:
         return f"{CGROUPS} has no cgroups that can be written"
     installed = subprocess.run([BUILD_NODE], stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
     return installed.stderr.strip() if installed.returncode else ""
-
-
-def remove_cgroups(name: str) -> None:
-    for top in cgroup_folders(name):
-        for folder, _, _ in os.walk(top, topdown=False):
-            for _ in range(50):  # the processes may just be ending
-                try:
-                    os.rmdir(folder)
-                    break
-                except OSError:
-                    time.sleep(0.1)
 
 
 def main(command: list[str]) -> int:
