@@ -3,7 +3,7 @@
 apiVersion: v1
 type: postrenderer/v1
 name: leasehold
-version: 0.1.14
+version: 0.1.15
 runtime: subprocess
 runtimeConfig:
   platformCommand:

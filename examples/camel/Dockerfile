@@ -1,5 +1,5 @@
-# mvn package && docker build --build-arg LEASEHOLD=YOUR-REGISTRY/leasehold:0.1.14 -t shop:1.0 .
-ARG LEASEHOLD=leasehold:0.1.14
+# mvn package && docker build --build-arg LEASEHOLD=YOUR-REGISTRY/leasehold:0.1.15 -t shop:1.0 .
+ARG LEASEHOLD=leasehold:0.1.15
 FROM $LEASEHOLD AS leasehold
 
 FROM eclipse-temurin:17-jre
