@@ -14,19 +14,12 @@ struct connection {
     struct kube_config *config;
     struct loop *loop;
     struct http_transport *http;
-    struct kube_config *ignored_config; /* see connection_open_ignored(); NULL: none */
-    struct http_transport *ignored_http;
 };
 
 /* Loads the configuration, and prepares requests. Sends none yet. `report_certificate`: see struct http_options. Returns 0, or a negative
  * error, for which `message` may be "". Call connection_close() in both cases. */
 int connection_open(const leasehold_options *o, bool report_certificate, struct connection *ret, char message[MESSAGE_MAX]);
 void connection_close(struct connection *c);
-
-/* If the setting in-application ignores a kubeconfig of another server or namespace, also prepares requests by that one, and fills *ret,
- * which borrows from `c`. Returns 0 or an error of http_transport_new(). */
-struct application;
-int connection_open_ignored(struct connection *c, const leasehold_options *o, struct application *ret);
 
 /* Returns true while requests wait for the credential plugin of the kubeconfig. Starts the plugin if it has not run yet. Commands whose
  * requests have short time limits dispatch the service until this returns false. Do not call it for a service with a thread. */

@@ -26,8 +26,6 @@ struct feature {
     bool (*may_begin)(leasehold_group *g);
     void (*on_begin)(leasehold_group *g);
 
-    /* The lock was read, or found missing. The hook may set the group's refusal. */
-    void (*before_refusal)(leasehold_group *g, const struct record *record, const struct record_version *version);
     /* An object was received, and the election gets its `record` next. The hook may step the election first. */
     void (*on_record)(leasehold_group *g, json_t *object, const struct record *record);
     /* The election has got it. `object` is NULL if the lock does not exist. */

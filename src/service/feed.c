@@ -27,9 +27,6 @@ static void feed_group(struct lock *lock, leasehold_group *g, enum election_even
     struct election_event event = { .kind = kind, .version = lock->received_version };
     char message[MESSAGE_MAX];
     lock->dialect->read(lock->received, g->name, &event.record);
-    for (int i = 0; i < FEATURES; i++)
-        if (g->states[i] && g->features[i]->before_refusal)
-            g->features[i]->before_refusal(g, &event.record, &event.version);
 
     bool looks_only = election_role(&g->election) == ELECTION_ROLE_OBSERVER;
     if (!looks_only && kind != ELECTION_WRITTEN && is_refused(g, lock->received, message)) {

@@ -218,8 +218,6 @@ struct leasehold_options {
     leasehold_log_fn *log;
     void *log_user;
     void *host; /* for the host only, borrowed: a test stores its simulated world here */
-    /* Set by the host in the options of its service, borrowed; see service/features/ignored_lock.h. NULL: in-application has no effect. */
-    const struct application *application;
     struct program_traits traits;
     /* Names that an options file may contain although they are not settings, because they are options of a command. Borrowed; ends with
      * NULL. NULL: there are none. */

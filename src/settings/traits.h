@@ -21,14 +21,14 @@ struct program_traits {
     int64_t long_lease_max_ns; /* as in struct election_settings */
 
     /* Where its work runs, see io/local_lock.h. */
-    bool work_is_elsewhere; /* in programs that this process did not start */
-    bool started_by_init;   /* below a `leasehold run` that is PID 1 of the container */
+    bool work_is_elsewhere;   /* in programs that this process did not start */
+    bool started_by_init;     /* below a `leasehold run` that is PID 1 of the container */
+    bool ignores_application; /* see kube_ignores_application(); the host sets it in the options of its service */
 
     /* What the library shows for it. */
     bool shares_terminal;      /* a person runs it at a terminal, where a credential plugin may show its login */
     bool always_reports;       /* it reports the end of all work, so its user needs no reminder to call a function */
     bool shows_warning_events; /* it shows the events LEASEHOLD_EVENT_WARNING, so the log does not repeat them */
-    bool explains_refusal;     /* it shows why candidates wait, so its observers read the lock of features/ignored_lock.h, too */
     /* Receives the warnings about requests, with their answers, in place of the log function. NULL: that function does. */
     void (*log_request)(void *log_user, const char *group, const struct transport_answer *answer, const char *message);
 };

@@ -11,7 +11,6 @@
 #include "base/time_text.h"
 #include "service_state/liveness_error.h"
 #include "status_server/internal.h"
-#include "service/features/ignored_lock.h"
 #include "service/features/rollout.h"
 #include "service/group.h"
 #include "service/features/heirs_report.h"
@@ -285,7 +284,7 @@ static void answer_readyz(struct status_server *p, struct httpd_connection *c, c
     bool by_worker = query && strcmp(query, "worker") == 0;
     for (size_t i = 0; i < p->group_count; i++) {
         struct leasehold_record record = { .size = sizeof record };
-        if (leasehold_group_record(p->groups[i], &record) != 1 && !ignored_lock_awaits_older(p->groups[i])) {
+        if (leasehold_group_record(p->groups[i], &record) != 1) {
             BUG_UNLESS(mutex_lock(p->groups[i]->mutex) == 0);
             snprintf(line, sizeof line, "%s\n", p->groups[i]->refusal ? p->groups[i]->refusal : "the lock has not been read yet");
             mutex_unlock(p->groups[i]->mutex);
@@ -300,7 +299,7 @@ static void answer_readyz(struct status_server *p, struct httpd_connection *c, c
         }
     }
 
-    bool is_ready = p->group_count == 0 || ignored_lock_awaits_older(p->groups[0]) || rollout_is_ready(p->groups[0], by_worker, why);
+    bool is_ready = p->group_count == 0 || rollout_is_ready(p->groups[0], by_worker, why);
     snprintf(line, sizeof line, "%s\n", is_ready ? "ok" : why);
     reply_text(c, is_ready ? 200 : 503, line);
 }

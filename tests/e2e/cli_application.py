@@ -8,8 +8,6 @@ import re
 import socket
 import subprocess
 import sys
-import urllib.error
-import urllib.request
 
 import pytest
 from e2e.cli_proxy import FRONT, Proxy
@@ -20,23 +18,7 @@ from support.server import DevServer, free_port
 LEASES = "/apis/coordination.k8s.io/v1/leases"
 MOUNTS = """mount -t tmpfs tmpfs /run && mkdir -p /run/secrets/kubernetes.io && ln -s "$0/account" /run/secrets/kubernetes.io/serviceaccount &&
 mount --bind "$0/hosts" /etc/hosts && exec "$@" """
-NO_LEADER, NO_LOCK = 3, 4
 OLDER = {"LEASEHOLD_IN_APPLICATION": "no"}
-
-
-def readyz(port):
-    try:
-        answer = urllib.request.urlopen(f"http://127.0.0.1:{port}/readyz", timeout=10)
-    except urllib.error.HTTPError as error:
-        answer = error
-    except OSError:
-        return 0, ""
-    with answer:
-        return answer.status, answer.read().decode()
-
-
-def is_ready(port):
-    return readyz(port)[0] == 200
 
 
 class Application(Workers):
@@ -147,70 +129,7 @@ class Application(Workers):
         self.transfer("c")
         self.shrinks_to(1170, "term", "home", "proofs")
 
-    @pytest.mark.timed
-    def test_a_rolling_update_has_one_worker(self):
-        self.environment["KUBECONFIG"] = str(self.other.kubeconfig)
-        older = [self.pod("old-1", **OLDER)]
-        self.works("old-1")
-        older.append(self.pod("old-2", **OLDER))
-        port = free_port()
-        self.pod("new", "--revision", "new", "--http", f"127.0.0.1:{port}")
-        wait_for(lambda: is_ready(port), "the new Pod to be ready")
-        wait_for(lambda: "older Pods may use" in (self.folder / "new.log").read_text(), "the reason")
-        self.end(older[0])
-        self.works("old-2")
-        self.assertEqual(self.leases(), (0, 1))
-        self.end(older[1])
-        self.works("new")
-        self.assertEqual(self.leases(), (1, 1))
-        self.assert_no_overlap("old-1", "old-2", "new")
-
-    @pytest.mark.timed
-    def test_no_rollout_completes_behind_another_workload(self):
-        self.environment["KUBECONFIG"] = str(self.other.kubeconfig)
-        self.pod("shop-one-a", **OLDER)
-        self.works("shop-one-a")
-        ports = {}
-        for workload in ("app", "shop"):
-            ports[workload] = free_port()
-            self.pod(f"{workload}-two-a", "--revision", "two", "--http", f"127.0.0.1:{ports[workload]}")
-            wait_for(lambda workload=workload: "older Pods may use" in (self.folder / f"{workload}-two-a.log").read_text(), "the reason")
-        wait_for(lambda: is_ready(ports["shop"]), "the successor of the older Pod to be ready")
-        self.assertFalse(is_ready(ports["app"]))
-
-    def test_readyz_and_status_give_the_reason_of_the_log(self):
-        self.environment["KUBECONFIG"] = str(self.other.kubeconfig)
-        self.pod("shop-one-a", **OLDER)
-        self.works("shop-one-a")
-        port = free_port()
-        self.pod("app-two-a", "--revision", "two", "--http", f"127.0.0.1:{port}")
-        reason = wait_for(lambda: re.search("older Pods may use.*another lock-name", (self.folder / "app-two-a.log").read_text()), "the reason")[0]
-        wait_for(lambda: readyz(port) == (503, reason + "\n"), lambda: f"the reason in {readyz(port)}")
-
-        def explains(code):
-            result = subprocess.run(self.in_pod(LEASEHOLD, "status", "g"), env=self.environment, capture_output=True, text=True, check=False)
-            return result.returncode == code and f"g: {reason}\n" in result.stderr
-
-        wait_for(lambda: explains(NO_LOCK), "the reason for a missing lock")
-        self.request("POST", "/apis/coordination.k8s.io/v1/namespaces/default/leases", {"metadata": {"name": "g"}})
-        wait_for(lambda: explains(NO_LEADER), "the reason for a free lock")
-
-    @pytest.mark.timed
-    def test_the_namespace_of_the_kubeconfig_is_guarded(self):
-        self.request("POST", "/api/v1/namespaces", {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "old"}})
-        self.environment["KUBECONFIG"] = str(self.folder / "namespace.kubeconfig")
-        (self.folder / "namespace.kubeconfig").write_text("contexts: [{name: x, context: {namespace: old}}]\ncurrent-context: x\n")
-        older = self.pod("old", **OLDER)
-        self.works("old")
-        self.pod("new")
-        wait_for(lambda: "older Pods may use Lease old/g" in (self.folder / "new.log").read_text(), "the reason")
-        self.end(older)
-        self.works("new")
-        self.assertEqual(self.lease("g")["spec"]["holderIdentity"], "new")
-        self.assert_no_overlap("old", "new")
-
-    @pytest.mark.timed
-    def test_a_kubeconfig_of_an_unreachable_server_only_delays(self):
+    def test_a_kubeconfig_of_an_unreachable_server_delays_nothing(self):
         self.other.close()
         self.leads(*self.times, KUBECONFIG=str(self.other.kubeconfig))
 

@@ -7,7 +7,4 @@
 /* May list Pods, which takes up to 2 s. With `is_in_detail`, it does so also if no trial has begun. */
 void status_hints_print(const struct arguments *a, const struct list_row *row, bool is_in_detail);
 
-/* In a Pod, says whether the lock of the application's kubeconfig keeps the candidates of the group waiting. Takes up to 2 s. */
-void status_hints_print_refusal(const struct arguments *a);
-
 #endif

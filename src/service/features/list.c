@@ -1,7 +1,6 @@
 #include "service/features/list.h"
 
 const struct feature *const feature_list[FEATURES] = {
-    [FEATURE_IGNORED_LOCK] = &ignored_lock_feature,
     [FEATURE_OTHER_LOCKS] = &other_locks_feature,
     [FEATURE_HOME_NOTE] = &home_note_feature,
     [FEATURE_RESTORED] = &restored_feature,

@@ -1,7 +1,7 @@
 /* The features of a group, in the order in which their hooks are called.
  *
  * How they combine:
- *  - ignored_lock and other_locks delay the start of the election. While one refuses the group, no on_record is called for a read.
+ *  - other_locks delays the start of the election. While it refuses the group, no on_record is called for a read.
  *  - handover comes before preemption and heirs: if it makes the leader resign, they must see the new state.
  *  - preemption asks for a handover, but never for a job of once_every, nor with a balancer.
  *  - rollout asks for handovers, too. It comes after handover, whose wait it may replace, and before preemption, which it may forbid.
@@ -21,9 +21,8 @@
 #include "service/feature.h"
 
 enum {
-    FEATURE_IGNORED_LOCK,      /* the lock to which an application's kubeconfig leads */
     FEATURE_OTHER_LOCKS,       /* the lock of an earlier release, and Camel's */
-    FEATURE_HOME_NOTE,         /* a holder says that it ignores that kubeconfig; in ignored_lock.c */
+    FEATURE_HOME_NOTE,         /* a holder says that it ignores its application's kubeconfig */
     FEATURE_RESTORED,          /* fencing tokens that go backwards */
     FEATURE_HANDOVER,          /* resign, transfer */
     FEATURE_ROLLOUT,           /* --revision */
@@ -40,9 +39,9 @@ enum {
     FEATURES
 };
 
-extern const struct feature ignored_lock_feature, other_locks_feature, home_note_feature, restored_feature, handover_feature,
-    rollout_feature, preemption_feature, withdrawals_feature, heirs_feature, long_wait_feature, once_every_feature, pod_label_feature,
-    kubernetes_events_feature, label_repair_feature, reminder_feature, relief_feature;
+extern const struct feature other_locks_feature, home_note_feature, restored_feature, handover_feature, rollout_feature, preemption_feature,
+    withdrawals_feature, heirs_feature, long_wait_feature, once_every_feature, pod_label_feature, kubernetes_events_feature,
+    label_repair_feature, reminder_feature, relief_feature;
 
 /* Features depend on groups, so the code of a group reads this list from leasehold_group.features. */
 extern const struct feature *const feature_list[FEATURES];

@@ -11,13 +11,15 @@
 #include "service_state/explain.h"
 #include "roster/leader_pod.h"
 #include "service/exchange.h"
-#include "service/features/ignored_lock.h"
 #include "service/group.h"
 #include "service/lock.h"
 #include "service/lock_watch.h"
 #include "settings/locks.h"
 #include "wire/request.h"
 #include "service_state/liveness_error.h"
+
+enum { READS_IN_A_LEASE = 4 }; /* Camel begins its work one lease duration after it has acquired its Lease */
+#define FORBIDDEN_PAUSE_NS (60 * NS_PER_S)
 
 /* A server also forbids everything while a Role is being applied. So a first 403 counts only if it comes again after a read of the named
  * lock was allowed. */
@@ -89,7 +91,7 @@ static bool should_keep_former(const leasehold_group *g)
 static void update_refusal(leasehold_group *g)
 {
     struct other_locks *all = locks_of(g);
-    g->refusal = ignored_lock_refusal(g);
+    g->refusal = NULL;
     for (const struct other_lock *other = all->locks; other < all->locks + LOCK_ROLES; other++) {
         if (other->is_read && other->knowledge == USED) {
             explain_use(other, all->refusal);

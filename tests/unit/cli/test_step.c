@@ -14,7 +14,8 @@
 #include "inject/tree.h"
 
 #define PLAIN "containers: [{name: app, image: app, command: [work]}]"
-#define RUNS(words) "containers: [{name: app, image: app, command: [/.leasehold/bin/leasehold, run, " words ", --, work]}]"
+#define HOME "env: [{name: LEASEHOLD_IN_APPLICATION, value: 'yes'}]"
+#define RUNS(words) "containers: [{name: app, image: app, " HOME ", command: [/.leasehold/bin/leasehold, run, " words ", --, work]}]"
 #define LOCKED RUNS("app")
 #define BY_LABEL "selector: {matchLabels: {app: app}}"
 #define RECREATE "strategy: {type: Recreate}, "
@@ -219,9 +220,11 @@ static void the_lock_counts_and_not_its_options(void **state)
     EXPECT("unsafe: the lock of app would change from group old of ConfigMap leaders to group app of ConfigMap leaders",
            RUNNING("old, --lock=configmap"), .option = "--lock", .value = "configmap");
     EXPECT("unsafe: the lock", .workload = DEPLOYMENT(RECREATE, RUNS("app, --lock=configmap")));
+    EXPECT("unsafe: with another LEASEHOLD_IN_APPLICATION",
+           .workload = DEPLOYMENT(RECREATE, "containers: [{name: app, image: app, command: [/.leasehold/bin/leasehold, run, app]}]"));
 }
 
-#define HELPER "{name: helper, image: helper, command: [/.leasehold/bin/leasehold, run, app, --, help]}"
+#define HELPER "{name: helper, image: helper, " HOME ", command: [/.leasehold/bin/leasehold, run, app, --, help]}"
 #define WRONG_CONTAINER "containers: [" HELPER ", {name: app, image: app, command: [work]}]"
 
 static void the_lock_must_guard_the_same_container(void **state)

@@ -1,4 +1,4 @@
-/* A group whose settings file also leads to the lock of an earlier release, or to Camel's Lease, or whose application has a kubeconfig. */
+/* A group whose settings file also leads to the lock of an earlier release, or to Camel's Lease. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,8 +10,6 @@
 #include "camel/file.h"
 #include "script.h"
 #include "service_state/liveness_error.h"
-#include "service/features/ignored_lock.h"
-#include "service/features/rollout_rule.h"
 
 #define KEY "quarkus.camel.cluster.kubernetes."
 #define DEFAULTS KEY "resource-name=x"                 /* ConfigMap x; Camel has the Lease x-g */
@@ -27,7 +25,7 @@
     "\\\",\\\"nonce\\\":\\\"00000000000b0000\\\",\\\"transitions\\\":0,\\\"leaseDurationMs\\\":15000,"                                     \
     "\\\"released\\\":false}\"}"
 
-enum { STEP_MS = 100, OBJECTS = 6 };
+enum { STEP_MS = 100, OBJECTS = 5 };
 
 static struct script *w;
 static leasehold_group *g;
@@ -41,7 +39,7 @@ static struct object {
     int refusal, reads, writes;
     char text[2048]; /* "": it does not exist */
 } objects[OBJECTS], *const configmap_x = &objects[0], *const lease_x = &objects[1], *const lease_xg = &objects[2],
-                           *const lease_g = &objects[3], *const ignored = &objects[5]; /* the Lease g in the namespace old */
+                           *const lease_g = &objects[3];
 
 static void put(struct object *o, const char *metadata)
 {
@@ -56,8 +54,6 @@ static bool is_about(const struct call *c, const struct object *o)
 {
     char name[64];
     snprintf(name, sizeof name, "\"name\":\"%s\"", o->name);
-    if ((strstr(c->path, "/old/") != NULL) != (o == ignored))
-        return false;
     return strstr(c->path, o->resource) && (c->body ? strstr(c->body, name) != NULL : strcmp(strrchr(c->path, '/') + 1, o->name) == 0);
 }
 
@@ -110,7 +106,7 @@ static void begins(const char *file, int role)
 static int prepares(void **state)
 {
     (void)state;
-    static const char *const names[OBJECTS] = { "x", "x", "x-g", "g", "x-h", "g" };
+    static const char *const names[OBJECTS] = { "x", "x", "x-g", "g", "x-h" };
     for (int i = 0; i < OBJECTS; i++)
         objects[i] = (struct object){ .resource = i == 0 ? "configmaps" : "leases", .name = names[i] };
     logged[0] = '\0';
@@ -313,7 +309,6 @@ static void a_kept_group_waits_for_a_holder_of_the_named_lock(void **state)
     does_not_lead();
     pass(8000);
     leads();
-    assert_false(ignored_lock_awaits_older(g));
 }
 
 static void a_kept_configmap_allows_no_pause(void **state)
@@ -371,307 +366,6 @@ static void calls_before_the_choice_are_not_lost(void **state)
     leasehold_group_unref(h);
 }
 
-/* ---- the kubeconfig of an application ---- */
-
-#define OTHER_UID "99999999-2222-3333-4444-555555555555"
-#define OWN_UID "11111111-2222-3333-4444-555555555555"
-#define HOME ",\"leasehold.dev/home\":\"{\\\"nonce\\\":\\\"00000000000b0000\\\"}\""
-
-/* The clock of the script begins in 2026. `holder` "": released. */
-static void write_lease(struct object *o, const char *uid, const char *holder, int year, const char *notes)
-{
-    version++;
-    snprintf(o->text, sizeof o->text,
-             "{\"apiVersion\":\"coordination.k8s.io/v1\",\"kind\":\"Lease\",\"metadata\":{\"name\":\"g\",\"namespace\":\"default\","
-             "\"uid\":\"%s\",\"resourceVersion\":\"%u\",\"annotations\":{\"leasehold.dev/term\":\"{\\\"holder\\\":\\\"b\\\","
-             "\\\"nonce\\\":\\\"00000000000b0000\\\",\\\"transitions\\\":0,\\\"leaseDurationMs\\\":15000,\\\"released\\\":%s}\"%s}},"
-             "\"spec\":{\"holderIdentity\":\"%s\",\"leaseDurationSeconds\":15,\"renewTime\":\"%d-01-01T00:00:00.%06uZ\"}}",
-             uid, version, holder[0] ? "false" : "true", notes, holder, year, version);
-}
-
-static void older_pod_leads(int seconds, int year)
-{
-    for (; seconds > 0; seconds -= 2) {
-        write_lease(ignored, OTHER_UID, "b", year, "");
-        pass(2000);
-    }
-}
-
-/* A Lease as any elector renews it. */
-static void another_leads(int seconds, const char *holder, const char *metadata)
-{
-    for (; seconds > 0; seconds -= 2) {
-        version++;
-        snprintf(ignored->text, sizeof ignored->text,
-                 "{\"apiVersion\":\"coordination.k8s.io/v1\",\"kind\":\"Lease\",\"metadata\":{\"name\":\"g\",\"uid\":\"" OTHER_UID "\",%s},"
-                 "\"spec\":{\"holderIdentity\":\"%s\",\"leaseDurationSeconds\":15,\"renewTime\":\"2027-01-01T00:00:00.%06uZ\"}}",
-                 metadata, holder, version);
-        if (w)
-            pass(2000);
-    }
-}
-
-static void begins_as(const char *identity)
-{
-    static struct application application;
-    w = script_open_with((const char *[]){ "confirm-stop", "no", "identity", identity, NULL });
-    application = (struct application){ w->s->host.transport, "https://other:443", "old", false };
-    w->s->options->application = &application;
-    leasehold_options_set_log(w->s->options, log_line, NULL);
-    g = script_group(w, "g", LEASEHOLD_CANDIDATE);
-    pass(1000);
-}
-
-static void begins_in_application(void)
-{
-    begins_as("a");
-}
-
-static void an_unused_kubeconfig_delays_nothing(void **state)
-{
-    (void)state;
-    begins_in_application();
-    leads();
-    assert_non_null(strstr(lease_g->text, "leasehold.dev/home"));
-    assert_string_equal(logged, "");
-}
-
-static void a_rolling_update_moves_the_lock_after_the_last_older_pod(void **state)
-{
-    (void)state;
-    write_lease(ignored, OTHER_UID, "b", 2026, "");
-    begins_in_application();
-    older_pod_leads(40, 2026);
-    assert_true(ignored_lock_awaits_older(g));
-    says("older Pods may use Lease old/g at https://other:443");
-
-    write_lease(ignored, OTHER_UID, "", 2026, ""); /* an older standby is slow to take over */
-    pass(12000);
-    older_pod_leads(10, 2026);
-    write_lease(ignored, OTHER_UID, "", 2026, "");
-    pass(14000);
-    assert_true(ignored_lock_awaits_older(g));
-    assert_int_equal(lease_g->writes, 0);
-
-    pass(12000);
-    leads();
-    assert_int_equal(ignored->writes, 0);
-}
-
-static void a_pod_without_access_to_its_own_lock_replaces_no_older_one(void **state)
-{
-    (void)state;
-    lease_g->refusal = 403;
-    write_lease(ignored, OTHER_UID, "b", 2026, "");
-    begins_in_application();
-    assert_false(ignored_lock_awaits_older(g));
-}
-
-static void the_lease_of_a_killed_older_pod_expires_first(void **state)
-{
-    (void)state;
-    write_lease(ignored, OTHER_UID, "b", 2026, "");
-    begins_in_application();
-    pass(28000);
-    assert_int_equal(lease_g->writes, 0);
-    pass(10000);
-    leads();
-}
-
-static void a_kubeconfig_that_never_works_delays_for_a_lease_duration(void **state)
-{
-    (void)state;
-    ignored->refusal = 403;
-    begins_in_application();
-    pass(13000);
-    assert_int_equal(lease_g->writes, 0);
-    assert_false(ignored_lock_awaits_older(g));
-    says("cannot be read (status 403)");
-    pass(8000);
-    leads();
-    int reads = ignored->reads;
-    pass(30000);
-    assert_int_equal(ignored->reads, reads);
-}
-
-static void a_pod_without_network_begins_that_delay_when_it_has_one(void **state)
-{
-    (void)state;
-    write_lease(ignored, OTHER_UID, "b", 2026, "");
-    ignored->refusal = lease_g->refusal = 503;
-    begins_in_application();
-    pass(30000);
-    lease_g->refusal = 0;
-    pass(10000);
-    ignored->refusal = 0;
-    older_pod_leads(20, 2026);
-    assert_int_equal(lease_g->writes, 0);
-}
-
-static void deleting_the_old_lock_after_the_move_stops_nothing(void **state)
-{
-    (void)state;
-    write_lease(ignored, OTHER_UID, "", 2026, "");
-    begins_in_application();
-    pass(25000);
-    ignored->text[0] = '\0';
-    for (int second = 0; second < 20; second++) {
-        pass(1000);
-        leads();
-    }
-}
-
-static void a_held_lock_that_is_deleted_still_counts(void **state)
-{
-    (void)state;
-    write_lease(ignored, OTHER_UID, "b", 2026, "");
-    begins_in_application();
-    older_pod_leads(10, 2026);
-    ignored->text[0] = '\0';
-    pass(14000);
-    assert_int_equal(lease_g->writes, 0);
-}
-
-static void a_used_lock_that_can_no_longer_be_read_still_counts(void **state)
-{
-    (void)state;
-    write_lease(ignored, OTHER_UID, "b", 2026, "");
-    begins_in_application();
-    older_pod_leads(10, 2026);
-    ignored->refusal = 503;
-    pass(70000);
-    assert_false(ignored_lock_awaits_older(g));
-    assert_int_equal(lease_g->writes, 0);
-    says("restart this Pod");
-}
-
-static void after_the_move_a_restart_does_not_wait(void **state)
-{
-    (void)state;
-    write_lease(ignored, OTHER_UID, "b", 2024, "");
-    write_lease(lease_g, OWN_UID, "", 2025, "");
-    begins_in_application();
-    leads();
-    assert_null(strstr(logged, "older Pods"));
-
-    older_pod_leads(6, 2024); /* a rollback, on a machine with a wrong clock */
-    does_not_lead();
-}
-
-static void a_second_upgrade_after_a_rollback_waits_again(void **state)
-{
-    (void)state;
-    write_lease(lease_g, OWN_UID, "", 2024, "");
-    write_lease(ignored, OTHER_UID, "b", 2025, "");
-    begins_in_application();
-    older_pod_leads(20, 2025);
-    assert_int_equal(lease_g->writes, 0);
-}
-
-static void a_copy_in_the_other_cluster_is_no_older_pod(void **state)
-{
-    (void)state;
-    write_lease(ignored, OTHER_UID, "b", 2026, HOME);
-    begins_in_application();
-    leads();
-}
-
-static void another_address_of_the_own_cluster_is_no_other_lock(void **state)
-{
-    (void)state;
-    write_lease(lease_g, OWN_UID, "", 2026, "");
-    write_lease(ignored, OWN_UID, "", 2026, "");
-    begins_in_application();
-    pass(10000);
-    leads();
-    assert_int_equal(ignored->reads, 1);
-}
-
-static void a_lease_that_no_leasehold_has_held_is_ignored(void **state)
-{
-    (void)state;
-    another_leads(2, "x", NO_LABEL);
-    begins_in_application();
-    for (int i = 0; i < 20; i++) {
-        leads();
-        another_leads(2, i % 10 < 5 ? "x" : "", NO_LABEL);
-    }
-    assert_null(strstr(logged, "older Pods"));
-}
-
-static void such_a_lease_stops_no_leader(void **state)
-{
-    (void)state;
-    begins_in_application();
-    for (int i = 0; i < 10; i++) {
-        another_leads(2, "x", NO_LABEL);
-        leads();
-    }
-}
-
-static void any_trace_of_a_leasehold_counts_but_makes_no_pod_ready(void **state)
-{
-    static const char *const traces[] = {
-        MARK, /* of another holder */
-        "\"annotations\":{\"leasehold.dev/term\":\"edited\"}",
-        "\"managedFields\":[{\"manager\":\"leasehold\",\"operation\":\"Update\",\"fieldsV1\":{\"f:spec\":{\"f:renewTime\":{}}}}]",
-    };
-    for (size_t i = 0; i < sizeof traces / sizeof *traces; i++) {
-        if (i > 0)
-            assert_int_equal(ends(state) + prepares(state), 0);
-        another_leads(2, "x", traces[i]);
-        begins_in_application();
-        another_leads(40, "x", traces[i]);
-        another_leads(40, "x", NO_LABEL); /* an operator has removed the trace */
-        assert_int_equal(lease_g->writes, 0);
-        assert_false(ignored_lock_awaits_older(g));
-    }
-}
-
-static void only_a_leader_of_the_own_workload_makes_a_pod_ready(void **state)
-{
-    static const struct {
-        const char *identity, *revision, *holder;
-        bool is_ready;
-    } cases[] = {
-        { "my-app-7f6d-cpczv_1", "7f6d", "my-app-65c6-w4wzw_2", true },
-        { "my-app-7f6d-cpczv_1", "7f6d", "my-shop-65c6-w4wzw_2", false },
-        { "my-app-7f6d-cpczv_1", "7f6d", "my-app-api-65c6-w4wzw_2", false },
-        { "my-app-7f6d-cpczv_1", "6", "my-app-65c6-w4wzw_2", true }, /* this revision is no part of the name */
-        { "my-db-1_1", "my-db-7f6d", "my-db-backup-0_2", false },
-        { "my-db-1_1", "my-db-7f6d", "my-db-0_2", true },
-        { "my-db-1_1", "my-db-7f6d", "my-shop-0_2", false },
-        { "node-1", "7f6d", "machine-2", true }, /* this identity names no workload */
-    };
-    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        static struct rollout rollout;
-        char mark[256];
-        if (i > 0)
-            assert_int_equal(ends(state) + prepares(state), 0);
-        snprintf(rollout.settings.revision, sizeof rollout.settings.revision, "%s", cases[i].revision);
-        snprintf(mark, sizeof mark, MARK_OF("%s"), cases[i].holder);
-        another_leads(2, cases[i].holder, mark);
-        begins_as(cases[i].identity);
-        w->s->rollout = &rollout;
-        another_leads(20, cases[i].holder, mark);
-        assert_int_equal(lease_g->writes, 0);
-        assert_int_equal(ignored_lock_awaits_older(g), cases[i].is_ready);
-    }
-}
-
-static void without_a_living_older_pod_a_revision_needs_its_trial(void **state)
-{
-    for (int is_held = 0; is_held < 2; is_held++) {
-        if (is_held)
-            assert_int_equal(ends(state) + prepares(state), 0);
-        write_lease(ignored, OTHER_UID, is_held ? "b" : "", 2026, "");
-        begins_in_application();
-        pass(10000);
-        does_not_lead();
-        assert_false(ignored_lock_awaits_older(g));
-    }
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -692,24 +386,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(two_groups_cannot_keep_one_lease, prepares, ends),
         cmocka_unit_test_setup_teardown(a_group_that_may_move_ignores_the_named_lock, prepares, ends),
         cmocka_unit_test_setup_teardown(calls_before_the_choice_are_not_lost, prepares, ends),
-        cmocka_unit_test_setup_teardown(an_unused_kubeconfig_delays_nothing, prepares, ends),
-        cmocka_unit_test_setup_teardown(a_rolling_update_moves_the_lock_after_the_last_older_pod, prepares, ends),
-        cmocka_unit_test_setup_teardown(a_pod_without_access_to_its_own_lock_replaces_no_older_one, prepares, ends),
-        cmocka_unit_test_setup_teardown(the_lease_of_a_killed_older_pod_expires_first, prepares, ends),
-        cmocka_unit_test_setup_teardown(a_kubeconfig_that_never_works_delays_for_a_lease_duration, prepares, ends),
-        cmocka_unit_test_setup_teardown(a_pod_without_network_begins_that_delay_when_it_has_one, prepares, ends),
-        cmocka_unit_test_setup_teardown(deleting_the_old_lock_after_the_move_stops_nothing, prepares, ends),
-        cmocka_unit_test_setup_teardown(a_held_lock_that_is_deleted_still_counts, prepares, ends),
-        cmocka_unit_test_setup_teardown(a_used_lock_that_can_no_longer_be_read_still_counts, prepares, ends),
-        cmocka_unit_test_setup_teardown(after_the_move_a_restart_does_not_wait, prepares, ends),
-        cmocka_unit_test_setup_teardown(a_second_upgrade_after_a_rollback_waits_again, prepares, ends),
-        cmocka_unit_test_setup_teardown(a_copy_in_the_other_cluster_is_no_older_pod, prepares, ends),
-        cmocka_unit_test_setup_teardown(another_address_of_the_own_cluster_is_no_other_lock, prepares, ends),
-        cmocka_unit_test_setup_teardown(a_lease_that_no_leasehold_has_held_is_ignored, prepares, ends),
-        cmocka_unit_test_setup_teardown(such_a_lease_stops_no_leader, prepares, ends),
-        cmocka_unit_test_setup_teardown(any_trace_of_a_leasehold_counts_but_makes_no_pod_ready, prepares, ends),
-        cmocka_unit_test_setup_teardown(only_a_leader_of_the_own_workload_makes_a_pod_ready, prepares, ends),
-        cmocka_unit_test_setup_teardown(without_a_living_older_pod_a_revision_needs_its_trial, prepares, ends),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
