@@ -1,5 +1,5 @@
 /* Finds the lock that release 11f9713e and earlier ones take with a settings file. They know neither YAML nor profiles, and use Camel's
- * prefix of a Lease as its name. A group that has used this lock keeps it (service/features/other_locks.c).
+ * prefix of a Lease as its name. A group that has used this lock is refused (service/features/other_locks.c).
  *
  * These rules describe released programs, mistakes included. Do not improve them. */
 #ifndef LEASEHOLD_CAMEL_FORMER_H

@@ -52,8 +52,6 @@ static void feed_group(struct lock *lock, leasehold_group *g, enum election_even
  * the group knew it, the group gets a hint and reads the lock itself. */
 static void feed_neighbour(struct lock *lock, leasehold_group *g, const struct verdict *v)
 {
-    if (g->begin && g->may_move) /* this may not be its lock */
-        return;
     if (v->object)
         feed_group(lock, g, ELECTION_WATCHED);
     else if (v->kind == ELECTION_READ && election_version(&g->election)->resource_version > 0)

@@ -23,7 +23,7 @@ static const char *of_its_own(const char *value, const char *usual)
 static void label(const leasehold_service *s, const leasehold_group *g, struct metrics_row *ret)
 {
     struct lock_address usual;
-    locks_find(s->options, g->keeps_former_lock ? LOCK_FORMER : LOCK_NAMED, s->namespace_, g->name, &usual);
+    locks_find(s->options, LOCK_NAMED, s->namespace_, g->name, &usual);
     ret->group = g->name;
     ret->namespace_ = of_its_own(g->namespace_, usual.namespace_);
     ret->lock = of_its_own(g->lock_kind, usual.dialect->name);

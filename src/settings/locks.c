@@ -103,16 +103,12 @@ int locks_put_named(const struct dialect *dialect, json_t *object, const char *g
     return note_put_holder(dialect, object, group, "named", nonce);
 }
 
-static bool is_used(enum lock_role role, const struct dialect *dialect, const json_t *object, const char *group, struct record *ret)
+static bool is_used(enum lock_role role, const struct dialect *dialect, const json_t *object, const char *group)
 {
     struct record record;
     struct record_version version = { .author = 0 };
     dialect->read(object, group, &record);
     managers_read_author(object, &version);
-    if (ret)
-        *ret = record;
-    if (role == LOCK_NAMED)
-        return record.kind == RECORD_HELD;
     if (role == LOCK_FORMER)
         return (record.mark.present || version.author == RECORD_BY_LEASEHOLD) &&
                !note_is_of_holder(dialect, object, group, "named", &record);
@@ -123,8 +119,7 @@ static bool is_used(enum lock_role role, const struct dialect *dialect, const js
     return is_labelled || (record.kind == RECORD_HELD && !is_ours);
 }
 
-enum lock_use locks_judge(enum lock_role role, const struct lock_address *a, const char *group, int status, const char *body, size_t size,
-                          struct record *ret)
+enum lock_use locks_judge(enum lock_role role, const struct lock_address *a, const char *group, int status, const char *body, size_t size)
 {
     struct status parsed;
     json_t *object = NULL;
@@ -134,30 +129,37 @@ enum lock_use locks_judge(enum lock_role role, const struct lock_address *a, con
     else if (status == 404 && status_parse(body, size, &parsed) == 0) /* the error page of a proxy proves nothing */
         use = LOCK_UNUSED;
     else if (status == 200 && object_parse(body, size, &object) == 0 && object_is(object, a->dialect->api_version, a->dialect->kind))
-        use = is_used(role, a->dialect, object, group, ret) ? LOCK_USED : LOCK_UNUSED;
+        use = is_used(role, a->dialect, object, group) ? LOCK_USED : LOCK_UNUSED;
     json_decref(object);
     return use;
 }
 
-void locks_explain_kept(const struct lock_address *former, const struct lock_address *named, const char *group, char ret[MESSAGE_MAX])
+static void explain_former(const struct lock_address *a, const char *group, char ret[MESSAGE_MAX])
 {
     char what[SETTING_NAME_MAX] = "that Lease";
-    if (former->dialect->shared)
+    if (a->dialect->shared)
         snprintf(what, sizeof what, "its key leasehold.term.%.63s", group);
-    snprintf(
-        ret, MESSAGE_MAX,
-        "the settings name %.9s %.63s/%.63s, but this group keeps %.9s %.63s/%.63s, which an earlier Leasehold has used; to move, stop all "
-        "candidates, delete %.90s, and start them again (docs/settings.md)",
-        named->dialect->kind, named->namespace_, named->name, former->dialect->kind, former->namespace_, former->name, what);
+    snprintf(ret, MESSAGE_MAX,
+             "this group has used another lock than the settings name, so this process does not campaign: set lock=%.9s, namespace=%.63s "
+             "and lock-name=%.63s to stay there; or stop all candidates, and delete %.90s",
+             a->dialect->name, a->namespace_, a->name, what);
 }
 
-void locks_explain_camel(const struct lock_address *camels, char ret[MESSAGE_MAX])
+static void explain_camel(const struct lock_address *camels, char ret[MESSAGE_MAX])
 {
     snprintf(
         ret, MESSAGE_MAX,
         "a released version of Apache Camel leads this group with Lease %.63s/%.253s, so Leasehold does not campaign: delete that Lease "
         "when no such Camel runs any more",
         camels->namespace_, camels->name);
+}
+
+void locks_explain_use(enum lock_role role, const struct lock_address *a, const char *group, char ret[MESSAGE_MAX])
+{
+    if (role == LOCK_FORMER)
+        explain_former(a, group, ret);
+    else
+        explain_camel(a, ret);
 }
 
 void locks_explain_forbidden(const struct lock_address *camels, char ret[MESSAGE_MAX])

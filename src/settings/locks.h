@@ -39,10 +39,8 @@ void locks_set_former(leasehold_options *found, const leasehold_options *former,
 
 enum lock_use { LOCK_USE_UNKNOWN = 0, LOCK_FORBIDDEN, LOCK_UNUSED, LOCK_USED };
 
-/* Judges the answer to a GET: whether an earlier release has used the former lock for this group, whether Camel has used its Lease, or
- * whether the named lock is held. `status` 0: no answer. With LOCK_USED, fills *ret unless it is NULL. */
-enum lock_use locks_judge(enum lock_role role, const struct lock_address *a, const char *group, int status, const char *body, size_t size,
-                          struct record *ret);
+/* Judges the answer to a GET: whether this group has used the former lock, or Camel its Lease. `status` 0: no answer. */
+enum lock_use locks_judge(enum lock_role role, const struct lock_address *a, const char *group, int status, const char *body, size_t size);
 
 /* The named lock of one profile can be the former lock of another one. So the note "named" says that only candidates whose settings name
  * this lock have used it. It has the nonce of the last one, and no longer counts once an earlier release has written the lock.
@@ -51,8 +49,7 @@ enum lock_use locks_judge(enum lock_role role, const struct lock_address *a, con
 int locks_put_named(const struct dialect *dialect, json_t *object, const char *group, const struct record *before, uint64_t nonce);
 
 /* Messages for the log and for `doctor`. */
-void locks_explain_kept(const struct lock_address *former, const struct lock_address *named, const char *group, char ret[MESSAGE_MAX]);
-void locks_explain_camel(const struct lock_address *camels, char ret[MESSAGE_MAX]);
+void locks_explain_use(enum lock_role role, const struct lock_address *a, const char *group, char ret[MESSAGE_MAX]);
 void locks_explain_forbidden(const struct lock_address *camels, char ret[MESSAGE_MAX]);
 
 #endif

@@ -101,7 +101,7 @@ static int read_term(struct client *c, const leasehold_group *g)
     if (!lock_view_read(g, &c->lock))
         return -1;
 
-    /* Only now has the group chosen its lock. The buffer has room for names of any length. */
+    /* The buffer has room for names of any length. */
     c->dialect = dialect_find(leasehold_group_lock(g));
     request_lock_path(c->dialect, leasehold_group_namespace(g), leasehold_group_lock_name(g), c->path, sizeof c->path);
     if (r->state == LEASEHOLD_RECORD_ABSENT) {

@@ -25,20 +25,21 @@ void doctor_judge_origins(const leasehold_options *o, struct doctor_report *r)
     doctor_find(r, DOCTOR_OK, "origin", "settings that are not listed here have their default");
 }
 
-void doctor_judge_other_lock(enum lock_role role, const struct lock_address *lock, enum lock_use use, struct doctor_report *r)
+void doctor_judge_other_lock(enum lock_role role, const struct lock_address *lock, const char *group, enum lock_use use,
+                             struct doctor_report *r)
 {
     char text[MESSAGE_MAX];
     if (use == LOCK_USE_UNKNOWN) {
         doctor_find(r, DOCTOR_FAIL, "lock", "%s %s/%s cannot be read, and a candidate waits for that", lock->dialect->kind,
                     lock->namespace_, lock->name);
         doctor_advise(r, "see docs/settings.md");
+    } else if (use == LOCK_USED) {
+        locks_explain_use(role, lock, group, text);
+        doctor_find(r, DOCTOR_FAIL, "lock", "%s", text);
     } else if (role == LOCK_FORMER) {
         return;
     } else if (use == LOCK_UNUSED) {
         doctor_find(r, DOCTOR_OK, "lock", "no Apache Camel has used Lease %s/%s", lock->namespace_, lock->name);
-    } else if (use == LOCK_USED) {
-        locks_explain_camel(lock, text);
-        doctor_find(r, DOCTOR_FAIL, "lock", "%s", text);
     } else {
         locks_explain_forbidden(lock, text);
         doctor_find(r, DOCTOR_WARN, "lock", "%s", text);

@@ -47,30 +47,16 @@ static int judge_record(struct release *r, const char *group, const char *path, 
     return release_write(r, group, path, object, &record);
 }
 
-/* Reads the lock with which the group campaigns, and sets r->dialect to its kind. */
-static void read_lock(struct release *r, const char *group, char path[REQUEST_PATH_MAX], struct api_answer *ret)
-{
-    for (enum lock_role role = LOCK_FORMER;; role = LOCK_NAMED) {
-        struct lock_address lock;
-        if (!locks_find(r->a->options, role, api_config(r->api)->namespace_name, group, &lock))
-            continue;
-        r->dialect = lock.dialect;
-        request_lock_path(lock.dialect, lock.namespace_, lock.name, path, REQUEST_PATH_MAX); /* it has room for names of any length */
-        release_request(r, "GET", path, NULL, ret);
-        enum lock_use use = locks_judge(role, &lock, group, ret->status, ret->body, ret->size, NULL);
-        if (role == LOCK_NAMED || use == LOCK_USED || use == LOCK_USE_UNKNOWN)
-            return;
-        api_answer_clear(ret);
-    }
-}
-
 static int try_group(struct release *r, const char *group)
 {
     char path[REQUEST_PATH_MAX];
     struct api_answer answer;
     json_t *object = NULL;
+    struct lock_address lock;
     int code;
-    read_lock(r, group, path, &answer);
+    locks_find(r->a->options, LOCK_NAMED, api_namespace(r->api), group, &lock);
+    request_lock_path(lock.dialect, lock.namespace_, lock.name, path, sizeof path); /* it has room for names of any length */
+    release_request(r, "GET", path, NULL, &answer);
     if (answer.status == 404) {
         if (!r->optional)
             cli_log(r->command, "nothing to release: there is no lock for %s in namespace %s", group, api_namespace(r->api));

@@ -1,22 +1,15 @@
 /* Reads the other locks with which this group may be led: that of an earlier release, and Camel's (settings/locks.h).
  *
- * The election begins only when all of them are known. If the former lock was used, the group campaigns there, and the named lock becomes
- * one of the others. Afterwards a candidate reads them again and again. While one of them is used, the group is refused: it has no work,
- * and writes nothing but a release.
+ * The election begins only when all of them are known. Afterwards a candidate reads them again and again. While one of them is used, the
+ * group is refused: it has no work, and writes nothing but a release.
  *
  * Most groups have no other locks, and do not use this feature. */
-#include <stdio.h>
-
 #include "base/time.h"
 #include "service_state/explain.h"
-#include "roster/leader_pod.h"
-#include "service/exchange.h"
 #include "service/group.h"
 #include "service/lock.h"
-#include "service/lock_watch.h"
 #include "settings/locks.h"
 #include "wire/request.h"
-#include "service_state/liveness_error.h"
 
 enum { READS_IN_A_LEASE = 4 }; /* Camel begins its work one lease duration after it has acquired its Lease */
 #define FORBIDDEN_PAUSE_NS (60 * NS_PER_S)
@@ -37,12 +30,7 @@ struct other_lock {
 
 struct other_locks {
     struct other_lock locks[LOCK_ROLES];
-    /* While the group keeps its former lock: the last record of the named one, and when its lease has expired. */
-    struct record named_record;
-    leasehold_time named_until;
     bool has_begun;
-    struct election_settings former_settings; /* they depend on the kind of lock */
-    char former_error[MESSAGE_MAX];           /* "": they are valid */
     char refusal[MESSAGE_MAX];
 };
 
@@ -56,105 +44,29 @@ static int64_t interval_of(const leasehold_group *g)
     return election_settings(&g->election)->lease_duration_ns / READS_IN_A_LEASE;
 }
 
-static void stop_reading(struct other_lock *other)
-{
-    other->is_read = false;
-    service_cancel(other->group->service, &other->call);
-    timers_set(&other->group->service->timers, &other->timer, LEASEHOLD_NEVER);
-}
-
 /* ---- what follows from the other locks ---- */
-
-static void explain_use(const struct other_lock *other, char ret[MESSAGE_MAX])
-{
-    const struct lock_address *a = &other->address;
-    const char *error = locks_of(other->group)->former_error;
-    if (other->role >= LOCK_CAMELS)
-        locks_explain_camel(a, ret);
-    else if (other->role == LOCK_NAMED)
-        snprintf(ret, MESSAGE_MAX, "another candidate holds %.9s %.63s/%.63s, which the settings name, so this process waits",
-                 a->dialect->kind, a->namespace_, a->name);
-    else
-        snprintf(
-            ret, MESSAGE_MAX,
-            "an earlier Leasehold has used %.9s %.63s/%.63s for this group, so this process does not campaign: %.300s (docs/settings.md)",
-            a->dialect->kind, a->namespace_, a->name, error[0] ? error : "restart it, and it uses that lock, too");
-}
-
-/* True if the group belongs on its former lock, but is not there. Once its election has begun, only a restart can move it. */
-static bool should_keep_former(const leasehold_group *g)
-{
-    const struct other_locks *all = locks_of(g);
-    return all->locks[LOCK_FORMER].knowledge == USED && !g->keeps_former_lock && !all->former_error[0];
-}
 
 static void update_refusal(leasehold_group *g)
 {
     struct other_locks *all = locks_of(g);
     g->refusal = NULL;
     for (const struct other_lock *other = all->locks; other < all->locks + LOCK_ROLES; other++) {
-        if (other->is_read && other->knowledge == USED) {
-            explain_use(other, all->refusal);
+        if (other->knowledge == USED) {
+            locks_explain_use(other->role, &other->address, g->name, all->refusal);
             g->refusal = all->refusal;
         }
     }
-    liveness_error_set(all, should_keep_former(g) ? g->refusal : NULL);
     if (!g->refusal)
         return;
     lock_warn_refused(g, g->refusal);
     group_step(g, &(struct election_event){ .kind = ELECTION_LED_ELSEWHERE });
 }
 
-/* Moves a group whose election has not begun. Returns 0, or an error of lock_watch_open(). */
-static int move_group(leasehold_group *g, const struct lock_address *to)
-{
-    struct lock *lock;
-    int error = lock_watch_open(g->service, to, &lock);
-    if (error < 0)
-        return error;
-
-    exchange_leave(g->lock, g);
-    lock_join(lock, g);
-    g->namespace_ = to->namespace_; /* `to` is in the state of this feature, which lives as long as the group */
-    g->lock_kind = to->dialect->name;
-    g->lock_name = to->name;
-    if (g->leader_pod)
-        g->leader_pod->namespace_ = to->namespace_;
-    return 0;
-}
-
-static void keep_former(leasehold_group *g)
-{
-    struct other_locks *all = locks_of(g);
-    struct other_lock *former = &all->locks[LOCK_FORMER];
-    char text[MESSAGE_MAX];
-    int error = move_group(g, &former->address);
-    if (error < 0) {
-        snprintf(all->former_error, sizeof all->former_error, "%s",
-                 error == LEASEHOLD_ERR_STATE ? "it has another group there; stop all candidates, and delete that Lease"
-                                              : leasehold_strerror(error));
-        return;
-    }
-
-    stop_reading(former);
-    g->keeps_former_lock = true;
-    election_set_settings(&g->election, &all->former_settings);
-    locks_explain_kept(&former->address, &all->locks[LOCK_NAMED].address, g->name, text);
-    if (election_role(&g->election) == ELECTION_ROLE_OBSERVER)
-        return;
-    lock_warn_group(g->lock, g, text);
-    all->locks[LOCK_NAMED].is_read = true;
-    group_set_timer(g, &all->locks[LOCK_NAMED].timer, 0);
-}
-
 /* ---- reading ---- */
 
 static const struct lock_address *address_to_read(const struct other_lock *other)
 {
-    const struct other_lock *all = locks_of(other->group)->locks;
-    if (other->knowledge != TESTING_RIGHTS)
-        return &other->address;
-    return &all[all[LOCK_FORMER].knowledge == USED ? LOCK_FORMER : LOCK_NAMED].address;
+    return other->knowledge == TESTING_RIGHTS ? &locks_of(other->group)->locks[LOCK_NAMED].address : &other->address;
 }
 
 static void learn(struct other_lock *other, enum knowledge knowledge)
@@ -169,7 +81,7 @@ static void learn(struct other_lock *other, enum knowledge knowledge)
     other->knowledge = knowledge;
     if (knowledge < FORBIDDEN)
         group_set_timer(g, &other->timer, 0);
-    else if (election_role(&g->election) == ELECTION_ROLE_CANDIDATE)
+    else
         group_set_timer(g, &other->timer, knowledge == FORBIDDEN ? FORBIDDEN_PAUSE_NS : interval_of(g));
 
     if (g->begin)
@@ -201,34 +113,19 @@ static void retry(struct other_lock *other, const struct transport_answer *answe
     group_set_timer(g, &other->timer, time_max(pause_ns, answer->retry_after_ns));
 }
 
-/* Returns true until the holder of the named lock has not renewed it for a lease duration. */
-static bool follow_holder(leasehold_group *g, const struct record *record)
-{
-    struct other_locks *all = locks_of(g);
-    leasehold_time now = service_now(g->service);
-    int64_t lease_ns = time_from_ms(time_max(record->duration_ms, record->mark.duration_ms));
-    if (!record_equal(record, &all->named_record))
-        all->named_until = time_after(now, lease_ns ? lease_ns : election_settings(&g->election)->foreign_lease_ns);
-    all->named_record = *record;
-    return !time_reached_by_all(now, all->named_until);
-}
-
 static void on_answer(void *user, const struct transport_answer *answer)
 {
     struct other_lock *other = user;
     leasehold_group *g = other->group;
-    struct record record;
     other->call = NULL;
     answer = service_screen(g->service, answer);
 
     int status = answer->outcome == TRANSPORT_ANSWERED ? answer->status : 0;
-    enum lock_use use = locks_judge(other->role, address_to_read(other), g->name, status, answer->body, answer->body_size, &record);
+    enum lock_use use = locks_judge(other->role, address_to_read(other), g->name, status, answer->body, answer->body_size);
     bool is_readable = use == LOCK_USED || use == LOCK_UNUSED;
 
     if (is_readable && other->knowledge == TESTING_RIGHTS)
         learn(other, RIGHTS_WORK);
-    else if (use == LOCK_USED && other->role == LOCK_NAMED)
-        learn(other, follow_holder(g, &record) ? USED : UNUSED);
     else if (is_readable)
         learn(other, use == LOCK_USED ? USED : UNUSED);
     else if (use == LOCK_USE_UNKNOWN || other->knowledge == TESTING_RIGHTS || other->knowledge == USED)
@@ -266,26 +163,10 @@ static void on_timer(struct timer *timer)
 
 /* ---- the life of a group ---- */
 
-static int find_former_settings(leasehold_group *g, const leasehold_options *o)
-{
-    struct other_locks *all = locks_of(g);
-    leasehold_options *former = leasehold_options_copy(o);
-    int error = former ? leasehold_options_set(former, "lock", all->locks[LOCK_FORMER].address.dialect->name) : LEASEHOLD_ERR_MEMORY;
-    if (error == 0 && options_election(former, &all->former_settings, all->former_error) == 0) {
-        all->former_settings.author = election_settings(&g->election)->author;
-        all->former_settings.outlive_ns = election_settings(&g->election)->outlive_ns;
-    }
-    if (o->traits.pauses_work && all->former_settings.shared_object)
-        snprintf(all->former_error, sizeof all->former_error, "--on-outage=pause needs a Lease, so move the group first");
-    leasehold_options_unref(former);
-    return error;
-}
-
 static bool must_read(const leasehold_group *g, const leasehold_options *o, enum lock_role role, struct lock_address *ret)
 {
-    if (!locks_find(o, role, g->service->namespace_, g->name, ret) || role == LOCK_NAMED)
-        return false;
-    return role == LOCK_FORMER || election_role(&g->election) != ELECTION_ROLE_OBSERVER;
+    bool exists = locks_find(o, role, g->service->namespace_, g->name, ret);
+    return exists && role != LOCK_NAMED && election_role(&g->election) != ELECTION_ROLE_OBSERVER;
 }
 
 static bool is_used(const leasehold_group *g, const leasehold_options *o)
@@ -305,19 +186,14 @@ static int other_locks_open(leasehold_group *g, const leasehold_options *o)
         *other = (struct other_lock){ .group = g, .role = role, .timer.fn = on_timer };
         other->is_read = must_read(g, o, role, &other->address);
     }
-
-    g->may_move = true;
-    return all->locks[LOCK_FORMER].is_read ? find_former_settings(g, o) : 0;
+    return 0;
 }
 
-/* Reads the locks that are not known yet, and may move the group to its former lock. */
+/* Reads the locks that are not known yet. */
 static bool may_begin(leasehold_group *g)
 {
     struct other_locks *all = locks_of(g);
     bool are_known = true;
-    if (should_keep_former(g))
-        keep_former(g);
-
     for (struct other_lock *other = all->locks; other < all->locks + LOCK_ROLES; other++) {
         if (other->is_read && !all->has_begun)
             group_set_timer(g, &other->timer, 0);
@@ -333,15 +209,15 @@ static bool may_begin(leasehold_group *g)
 
 static void other_locks_close(leasehold_group *g)
 {
-    liveness_error_set(locks_of(g), NULL);
-    for (size_t i = 0; i < LOCK_ROLES; i++)
-        stop_reading(&locks_of(g)->locks[i]);
+    struct other_locks *all = locks_of(g);
+    for (struct other_lock *other = all->locks; other < all->locks + LOCK_ROLES; other++) {
+        service_cancel(g->service, &other->call);
+        timers_set(&g->service->timers, &other->timer, LEASEHOLD_NEVER);
+    }
 }
 
 static int note_named_lock(const leasehold_group *g, json_t *object, const struct election_write *write)
 {
-    if (g->keeps_former_lock)
-        return 0;
     return locks_put_named(g->lock->dialect, object, g->name, election_record(&g->election), write->record.mark.nonce);
 }
 

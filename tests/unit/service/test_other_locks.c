@@ -9,7 +9,6 @@
 
 #include "camel/file.h"
 #include "script.h"
-#include "service_state/liveness_error.h"
 
 #define KEY "quarkus.camel.cluster.kubernetes."
 #define DEFAULTS KEY "resource-name=x"                 /* ConfigMap x; Camel has the Lease x-g */
@@ -31,7 +30,6 @@ static struct script *w;
 static leasehold_group *g;
 static char logged[16384];
 static unsigned version;
-static bool pauses_work;
 
 /* A small server. It never answers a watch. */
 static struct object {
@@ -98,7 +96,6 @@ static void begins(const char *file, int role)
     w = script_open("confirm-stop", "no");
     assert_int_equal(options_parse(w->s->options, "f", file, strlen(file)), 0);
     leasehold_options_set_log(w->s->options, log_line, NULL);
-    w->s->options->traits.pauses_work = pauses_work;
     g = script_group(w, "g", role);
     pass(1000);
 }
@@ -110,7 +107,6 @@ static int prepares(void **state)
     for (int i = 0; i < OBJECTS; i++)
         objects[i] = (struct object){ .resource = i == 0 ? "configmaps" : "leases", .name = names[i] };
     logged[0] = '\0';
-    pauses_work = false;
     w = NULL;
     return 0;
 }
@@ -174,7 +170,7 @@ static void a_standby_does_not_take_over_beside_camel(void **state)
 {
     (void)state;
     put(lease_g, MARK);
-    begins(PROFILE, LEASEHOLD_CANDIDATE);
+    begins(DEFAULTS "\nleasehold.lock=lease\nleasehold.lock-name=g", LEASEHOLD_CANDIDATE);
     for (size_t i = 0; i < w->count; i++)
         if (w->calls[i].request.stream)
             script_stream_open(w, &w->calls[i]);
@@ -208,28 +204,18 @@ static void a_forbidden_lease_gets_one_warning(void **state)
     assert_int_equal(lease_xg->reads, 3);
 }
 
-static void the_former_lock_is_kept(void **state)
+static void a_used_former_lock_refuses_the_group(void **state)
 {
     (void)state;
     put(lease_g, MARK);
     begins(PROFILE, LEASEHOLD_CANDIDATE);
-    says("the settings name ConfigMap default/x, but this group keeps Lease default/g");
+    says("set lock=lease, namespace=default and lock-name=g to stay there");
+    pass(70000);
     does_not_lead();
-    pass(18000);
+    assert_int_equal(configmap_x->writes + lease_g->writes, 0);
+    lease_g->text[0] = '\0';
+    pass(15000);
     leads();
-    assert_non_null(strstr(lease_g->text, "\"leaseDurationSeconds\":15"));
-    assert_int_equal(configmap_x->writes, 0);
-}
-
-static void an_observer_follows_to_the_former_lock(void **state)
-{
-    (void)state;
-    char leader[8];
-    put(lease_x, MARK);
-    begins(LEASES, LEASEHOLD_OBSERVER);
-    assert_int_equal(leasehold_group_leader(g, leader, sizeof leader), 1);
-    assert_string_equal(leasehold_group_lock_name(g), "x");
-    assert_int_equal(lease_xg->reads, 0);
 }
 
 static void no_lock_is_chosen_while_the_former_one_is_unknown(void **state)
@@ -244,20 +230,12 @@ static void no_lock_is_chosen_while_the_former_one_is_unknown(void **state)
     pass(10000);
     lease_x->refusal = lease_xg->refusal = 0;
     pass(5000);
-    assert_string_equal(leasehold_group_lock_name(g), "x");
     assert_int_equal(lease_xg->writes, 0);
 }
 
-static void a_role_for_only_one_of_the_locks_is_enough(void **state)
+static void a_role_for_only_the_named_lock_is_enough(void **state)
 {
-    put(lease_x, MARK);
-    lease_xg->refusal = 403;
-    begins(LEASES, LEASEHOLD_CANDIDATE);
-    pass(20000);
-    leads();
-
-    ends(state);
-    prepares(state);
+    (void)state;
     lease_x->refusal = 403;
     begins(LEASES, LEASEHOLD_CANDIDATE);
     leads();
@@ -272,13 +250,10 @@ static void an_earlier_release_that_comes_later_stops_the_work(void **state)
     put(lease_x, MARK);
     pass(4000);
     does_not_lead();
-    says("restart it");
-    char text[MESSAGE_MAX];
-    assert_true(liveness_error_get(text));
+    says("has used another lock");
     assert_int_equal(leasehold_group_close(g), 0);
     pass(500);
     assert_int_equal(w->s->group_count, 0);
-    assert_false(liveness_error_get(text));
 }
 
 static void the_lock_of_another_profile_is_no_former_one(void **state)
@@ -293,62 +268,6 @@ static void the_lock_of_another_profile_is_no_former_one(void **state)
     begins(DEFAULTS "\n%prod." KEY "resource-type=Lease", LEASEHOLD_CANDIDATE);
     assert_string_equal(leasehold_group_lock_name(g), "x-g");
     leads();
-}
-
-static void a_kept_group_waits_for_a_holder_of_the_named_lock(void **state)
-{
-    (void)state;
-    put(lease_x, MARK);
-    begins(LEASES, LEASEHOLD_CANDIDATE);
-    pass(20000);
-    leads();
-    put(lease_xg, MARK);
-    pass(4000);
-    does_not_lead();
-    pass(11000);
-    does_not_lead();
-    pass(8000);
-    leads();
-}
-
-static void a_kept_configmap_allows_no_pause(void **state)
-{
-    begins("configMapName=x", LEASEHOLD_CANDIDATE);
-    ends(state);
-    pauses_work = true;
-    begins(DEFAULTS "\n%prod." KEY "resource-type=Lease", LEASEHOLD_CANDIDATE);
-    pass(30000);
-    does_not_lead();
-    says("--on-outage=pause needs a Lease");
-}
-
-static void two_groups_cannot_keep_one_lease(void **state)
-{
-    (void)state;
-    put(lease_x, MARK);
-    begins(LEASES, LEASEHOLD_CANDIDATE);
-    leasehold_group *h = script_group(w, "h", LEASEHOLD_CANDIDATE);
-    pass(5000);
-    assert_false(leasehold_group_is_leading(h));
-    says("it has another group there");
-    leasehold_group_unref(h);
-}
-
-/* The answers for g show a ConfigMap in which h could not campaign. But h may still move to its former Lease. */
-static void a_group_that_may_move_ignores_the_named_lock(void **state)
-{
-    (void)state;
-    snprintf(configmap_x->text, sizeof configmap_x->text,
-             "{\"apiVersion\":\"v1\",\"kind\":\"ConfigMap\",\"metadata\":{\"name\":\"x\",\"namespace\":\"default\","
-             "\"uid\":\"11111111-2222-3333-4444-555555555555\",\"resourceVersion\":\"%u\"},"
-             "\"data\":{\"leader.local.timestamp.h\":\"2026-01-01T00:00:00Z\"}}",
-             ++version);
-    begins(PROFILE, LEASEHOLD_CANDIDATE);
-    leasehold_group *h = script_group(w, "h", LEASEHOLD_CANDIDATE); /* its Lease gets no answer */
-    pass(20000);
-    leads();
-    assert_string_equal(logged, "");
-    leasehold_group_unref(h);
 }
 
 static void calls_before_the_choice_are_not_lost(void **state)
@@ -375,16 +294,11 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_standby_does_not_take_over_beside_camel, prepares, ends),
         cmocka_unit_test_setup_teardown(camel_is_recognised_without_its_label, prepares, ends),
         cmocka_unit_test_setup_teardown(a_forbidden_lease_gets_one_warning, prepares, ends),
-        cmocka_unit_test_setup_teardown(the_former_lock_is_kept, prepares, ends),
-        cmocka_unit_test_setup_teardown(an_observer_follows_to_the_former_lock, prepares, ends),
+        cmocka_unit_test_setup_teardown(a_used_former_lock_refuses_the_group, prepares, ends),
         cmocka_unit_test_setup_teardown(no_lock_is_chosen_while_the_former_one_is_unknown, prepares, ends),
-        cmocka_unit_test_setup_teardown(a_role_for_only_one_of_the_locks_is_enough, prepares, ends),
+        cmocka_unit_test_setup_teardown(a_role_for_only_the_named_lock_is_enough, prepares, ends),
         cmocka_unit_test_setup_teardown(an_earlier_release_that_comes_later_stops_the_work, prepares, ends),
         cmocka_unit_test_setup_teardown(the_lock_of_another_profile_is_no_former_one, prepares, ends),
-        cmocka_unit_test_setup_teardown(a_kept_group_waits_for_a_holder_of_the_named_lock, prepares, ends),
-        cmocka_unit_test_setup_teardown(a_kept_configmap_allows_no_pause, prepares, ends),
-        cmocka_unit_test_setup_teardown(two_groups_cannot_keep_one_lease, prepares, ends),
-        cmocka_unit_test_setup_teardown(a_group_that_may_move_ignores_the_named_lock, prepares, ends),
         cmocka_unit_test_setup_teardown(calls_before_the_choice_are_not_lost, prepares, ends),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
