@@ -81,15 +81,12 @@ abbreviates() { # WORD OPTION
     case $2 in "$1"*) ;; *) return 1 ;; esac
 }
 
-# With a JSON object as its value, --live is short for --liveness-probe.
-is_live() { # WORD NEXT-WORD
+is_live() { # WORD
     case $1 in
-    --live) value=$2 ;;
     --live=no | --live=false) return 1 ;;
-    --live=*) value=${1#*=} ;;
+    --live | --live=*) return 0 ;;
     *) return 1 ;;
     esac
-    [ "$(printf %s "$value" | tr -d ' \t\r\n' | cut -c 1)" != '{' ]
 }
 
 is_operand_after() { # PREVIOUS-WORD
@@ -128,7 +125,7 @@ read_options() { # COMMAND WORD...
             copy_if_file "$value"
         fi
         if is_file "$word" && is_operand_after "$previous"; then reads_stdin=no; fi
-        if is_live "$word" "${2:-}"; then needs_cluster=yes; fi
+        if is_live "$word"; then needs_cluster=yes; fi
     done
 }
 

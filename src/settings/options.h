@@ -51,13 +51,12 @@ enum {
     SETTING_FOR_OBSERVER = 1 << 3,  /* also for observers: status, watch, wait */
     /* Only for programs that link the library. The commands have no flag for it, and its environment variable is ignored. */
     SETTING_FOR_LIBRARY = 1 << 4,
-    SETTING_FOR_MEMBERS = 1 << 5,     /* selects the Pods that are members: members, watch */
-    SETTING_IS_RARE = 1 << 6,         /* for unusual timing, clocks or peers; the help has a section of its own for these */
-    SETTING_FOR_RELEASE = 1 << 7,     /* also for `leasehold release`, which ends the lease of a killed candidate */
-    SETTING_IS_NEWER = 1 << 8,        /* an older option begins in the same way, and keeps its abbreviations */
-    SETTING_HAS_NO_KEY = 1 << 9,      /* a file of settings cannot set this flag: it may be an application's, which has such a key itself */
-    SETTING_TAKES_NO_VALUE = 1 << 10, /* not even =yes or =no */
-    SETTING_NAMES_TARGET = 1 << 11,   /* of `inject`, which has only one: a second value is an error */
+    SETTING_FOR_MEMBERS = 1 << 5,    /* selects the Pods that are members: members, watch */
+    SETTING_IS_RARE = 1 << 6,        /* for unusual timing, clocks or peers; the help has a section of its own for these */
+    SETTING_FOR_RELEASE = 1 << 7,    /* also for `leasehold release`, which ends the lease of a killed candidate */
+    SETTING_HAS_NO_KEY = 1 << 8,     /* a file of settings cannot set this flag: it may be an application's, which has such a key itself */
+    SETTING_TAKES_NO_VALUE = 1 << 9, /* not even =yes or =no */
+    SETTING_NAMES_TARGET = 1 << 10,  /* of `inject`, which has only one: a second value is an error */
 };
 
 enum setting_id {

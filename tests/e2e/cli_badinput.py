@@ -47,7 +47,6 @@ class CommandLine(World):
         self.refused("candidate", "g", "--", "true", says=["does not run a command", "use `leasehold run`"])
         self.refused("--kubeconfig", "x", "status", says=["put options after the command", "leasehold status --kubeconfig"])
         self.refused("--context=a b", "status", says=["`leasehold status '--context=a b'`"])
-        self.refused("run", "--group=a b", "--", "true", says=["`leasehold run 'a b'`"])
         self.refused("status", "-é", says=[r"there is no option -\xc3;"])
         self.refused("dev", "--port", "8080", says=["leasehold dev: there is no option --port", "--help"])
         self.refused("status", "-A", "-:x", says=["there is no option -:;"])

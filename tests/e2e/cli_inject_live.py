@@ -1,5 +1,4 @@
 """`inject --live` against a small server: its requests, output and messages. tests/unit/cli/test_step.c has each case of the decision."""
-import json
 
 import pytest
 from e2e.live_world import CLAIM, IMAGE, OPTIONS, SERVICE, WEB, WITH_CLAIM, command_of, of_kind, open_namespace, pod_of, refusal, step, without_uids, workload
@@ -184,13 +183,6 @@ def test_the_commands_in_warnings_name_the_cluster(here):
 def test_verbose_is_for_the_pod(here):
     here.run(WEB)
     assert "-v" in command_of(step(here, [WEB], "-v")[0])
-
-
-def test_live_with_a_probe_is_an_abbreviation(here):
-    probe = json.dumps({"tcpSocket": {"port": 80}})
-    wanted = here.offline([WEB], "--liveness-probe", probe)
-    assert here.offline([WEB], "--live", probe) == here.offline([WEB], f"--live={probe}") == wanted
-    assert here.server.requests == []
 
 
 def test_only_the_offline_first_step_warns_that_it_removes_standbys(here):

@@ -101,15 +101,6 @@ def test_the_account_of_the_application_is_used_and_not_replaced() -> None:
     assert "serviceAccountName: shop\n" in objects["Pod"] and objects["RoleBinding"].endswith("- kind: ServiceAccount\n  name: shop")
 
 
-def test_live_with_a_probe_still_abbreviates_liveness_probe() -> None:
-    probe = json.dumps(PROBE)
-    whole = call("preflight", manifests(), "--shared-volumes", "--liveness-probe", probe)
-    assert whole.returncode == 0, whole.stderr
-    for words in (("--live", probe), (f"--live= {probe}",)):
-        short = call("preflight", manifests(), "--shared-volumes", *words)
-        assert (short.returncode, short.stdout.count("--liveness-probe")) == (0, 1), short.stderr
-
-
 def test_it_refuses_what_inject_refuses() -> None:
     done = call("preflight", manifests(), "--replicas=3", "--http=localhost:1")
     assert (done.returncode, done.stdout) == (1, "")

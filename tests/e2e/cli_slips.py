@@ -22,35 +22,14 @@ class WithServer(World):
         self.assertEqual(result.returncode, 0, result.stderr)
         return result.stderr
 
-    def test_one_dash_keeps_the_lock_and_names_it(self):
-        said = self.said("run g -lock-name=other -- true")
-        for part in ("-lock-name is read as -l, that is --selector=ock-name=other: write --lock-name", STOP, "the lock in use is the Lease g\n"):
-            self.assertEqual(said.count(part), 1, said)
-        self.assertEqual(self.leasehold("status", "-o", "name").stdout.split(), ["g"])
-
-        self.assertIn("is the ConfigMap default/mine\n", self.leasehold("run", "g", "--lock=configmap", "-ndefault", "--lock-name=mine", "-lock=lease").stderr)
-        self.assertIn("for each GROUP is the Lease GROUP\n", self.leasehold("run", "g", "--slots=2", "-lock=configmap").stderr)
-        self.assertIn("is the Lease amespace/g\n", self.leasehold("run", "g", "-namespace").stderr)
-
-    def test_one_dash_before_other_options(self):
-        said = self.said("run -lease-duration=30s g -- true")
-        self.assertIn("write --lease-duration, with two dashes\n", said)
-        self.assertNotIn("lock in use", said)
-        self.assertIn("-http is read as -h, that is --help: write --http", self.said("run g -http=:80 -- true"))
-
-        self.assertEqual(self.leasehold("run", "g", "-verbose").stderr.count("write --verbose"), 1)
-        refused = self.leasehold("status", "-token=secret")
-        self.assertEqual((refused.returncode, refused.stderr), (2, "leasehold status: there is no option -token: write --token, with two dashes\n"))
+    def test_one_dash_is_refused(self):
+        for word, chooses_lock in (("-lock-name=other", True), ("-namespace", True), ("-lease-duration=30s", False), ("-token=secret", False)):
+            refused = self.leasehold("run", "g", word, "--", "true")
+            self.assertEqual((refused.returncode, "with two dashes" in refused.stderr, STOP in refused.stderr), (2, True, chooses_lock))
 
     def test_short_options_and_values_stay_silent(self):
         for line in ("members -lapp=web", "members -llocked=yes", "run -help", "run g --identity -lock -- true", "run g -- true -lock-name=x"):
             self.assertNotIn("two dashes", self.said(line))
-
-    def test_the_older_name_of_signal_group_warns_once(self):
-        for words in ("--group reports", "reports --group --group", "reports --group=yes", "--gro reports"):
-            warning, = (line for line in self.said(f"run {words} -- true").splitlines() if "--group" in line)
-            self.assertRegex(warning, "is read as --signal-group.*name the GROUP")
-        self.assertNotIn("--group", self.said("run reports --signal-group -- true"))
 
     def test_dev_null_is_an_empty_kubeconfig(self):
         for files, words in (("/dev/null", ["--server", self.url]), (f"/dev/null:{self.kubeconfig}", []),
@@ -98,10 +77,9 @@ def test_help_names_the_word_that_it_ignores():
 
 @pytest.mark.parametrize("command", ["inject", "preflight"])
 class TestManifests:
-    def test_one_dash_names_the_lock_of_the_pods(self, command):
+    def test_one_dash_is_refused(self, command):
         result = call(command, APP, "--image=i", "-lock-name=other")
-        assert result.returncode == 0 and STOP in result.stderr
-        assert f"leasehold {command}: the lock in use is the Lease reports\n" in result.stderr
+        assert result.returncode == 2 and STOP in result.stderr
 
     @pytest.mark.parametrize("newline", ["\n", "\r\n"])
     @pytest.mark.parametrize("joint", ["---\n" + BOM, BOM + "---\n"])

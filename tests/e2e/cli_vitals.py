@@ -288,10 +288,7 @@ class Vitals(Workers):
             self.assertEqual(self.attempt(tcpSocket=address), "")
             self.assertIn("Timeout", self.attempt(httpGet=address, timeoutSeconds=1))
 
-    def test_files_and_abbreviations_keep_their_meaning(self):
+    def test_an_applications_key_sets_no_probe(self):
         (self.folder / "app.properties").write_text("liveness-probe=/healthz\ncamel.cluster.kubernetes.lease-duration-millis=15000\n")
-        result = self.leasehold("run", "g", "--config=app.properties", "--sta=status", "--", "true", cwd=self.folder)
+        result = self.leasehold("run", "g", "--config=app.properties", "--", "true", cwd=self.folder)
         self.assertEqual(result.returncode, 0, result.stderr)
-        for words in ("run --he", "inject --hel", "run g --war -h", "status --in -h", "doctor g --stop 1s --for=1m -h"):
-            self.assertEqual(self.leasehold(*words.split()).returncode, 0, words)
-        self.assertEqual(self.leasehold("run", "g", "--stop", "1s", "-h").returncode, 2)

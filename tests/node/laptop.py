@@ -127,8 +127,6 @@ def laptop_offline(place: Place) -> None:
                    f"mkdir -p folder/deeper; leasehold inject $PWD/folder/deeper/../../app.yaml {IMAGE}",
                    f"echo next | {{ leasehold inject ~/app.yaml {IMAGE}; cat; }}",
                    f"leasehold preflight {IMAGE} -- worker --live <app.yaml",
-                   f"""leasehold inject app.yaml {IMAGE} --live ' {{"tcpSocket": {{"port": 80}}}}'""",
-                   f"""leasehold inject app.yaml {IMAGE} --live='{{"tcpSocket": {{"port": 80}}}}'""",
                    "leasehold status --help"):
         assert_like_binary(laptop, script)
     assert_like_binary(laptop, f"leasehold inject missing.yaml {IMAGE}", 1)

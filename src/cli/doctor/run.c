@@ -102,17 +102,6 @@ static void take_groups(const struct arguments *a, const char *const *names, siz
     ret->left_out = ret->group_count == DOCTOR_GROUPS_MAX ? count - ret->group_count : 0;
 }
 
-/* Older versions replace the commas of --one-of in their command line by NUL, so that the other groups look like operands. */
-static void restore_commas(struct arguments *a)
-{
-    static char list[ONE_OF_MAX * (SETTING_NAME_MAX + 1)]; /* used until this process ends */
-    snprintf(list, sizeof list, "%s", a->values[FLAG_ONE_OF]);
-    for (int i = 0; i < a->operands_count; i++)
-        append_text(list, sizeof list, ",%s", a->operands[i]);
-    a->values[FLAG_ONE_OF] = list;
-    a->operands_count = 0;
-}
-
 static int read_config(const struct arguments *a, struct run_config *ret, char message[FLAGS_MESSAGE_MAX])
 {
     return a->command->flags == run_flags ? run_config_read(a, ret, message) : options_election(a->options, &ret->election, message);
@@ -251,8 +240,6 @@ bool doctor_run_find(const struct command *commands, pid_t pid, const char *grou
     environ = theirs ? theirs : ours;
     *ret = (struct doctor_run){ .words = words, .has_environment = theirs != NULL, .has_changed_user = geteuid() != user };
     if (flags_parse(command, run_flags, false, count - 1, words + 1, a, &code)) {
-        if (a->values[FLAG_ONE_OF])
-            restore_commas(a);
         drop_overwritten(a->options);
         doctor_run_read(ret, group);
     }

@@ -80,8 +80,6 @@ static bool read_run(const struct call *call, json_t *words, struct inject_needs
     in_pod.traits |= COMMAND_IS_FOR_POD;
     bool is_valid = flags_parse(&in_pod, run_flags, true, (int)count, argv, &a, &code);
     if (is_valid) {
-        if (call->arguments->has_misread_lock)
-            flags_rules_name_lock(&a, call->arguments->command->name);
         a.values[FLAG_REVISION] = "any"; /* the kubelet replaces the variable */
         is_valid = flags_rules_apply(&a, print_rule, (void *)(uintptr_t)call) && read_config(call, &a, needs);
         flags_free(&a);

@@ -52,7 +52,7 @@ struct command {
 
 enum { FLAGS_MAX = 48, OPERANDS_MAX = 1000 };
 
-enum { OPTIONS_MAX = SETTINGS + FLAGS_MAX + 8 }; /* of one command, with older names and those that all commands have */
+enum { OPTIONS_MAX = SETTINGS + FLAGS_MAX + 8 }; /* of one command, with other keys and those that all commands have */
 
 #define FLAGS_REPEATED "--%s is given more than once: only the last one has an effect"
 #define FLAGS_USAGE "; usage: leasehold %s" /* ends an error about the operands */
@@ -76,7 +76,6 @@ struct arguments {
     const char *config;                          /* the file of settings; NULL: none */
     bool json, wide, names, yaml, pod;           /* -o */
     bool has_output;                             /* the command line has -o */
-    bool has_misread_lock;                       /* an option that chooses the lock has one dash, and was read as another one */
     int verbose;                                 /* how many times -v was given */
     const struct setting *repeated[OPTIONS_MAX]; /* the options that were given with different values; the other entries are NULL */
 };

@@ -10,12 +10,11 @@
 #include "cli/options/scanner.h"
 #include "cli/output/log.h"
 #include "cli/output/text.h"
-#include "base/command_text.h"
 #include "base/nearest.h"
 #include "base/time_text.h"
 
-/* Returns the older name of an option, or NULL. It goes on working, but the help has only the newer one. */
-static const char *older_name(const char *name)
+/* Returns a second key that stored files of settings can have for this option, or NULL. */
+static const char *other_key(const char *name)
 {
     return strcmp(name, "signal-group") == 0 ? "group" : NULL;
 }
@@ -67,12 +66,6 @@ static bool set_flag(struct arguments *a, const struct setting *flag, const char
         return true;
     }
     int truth = setting_truth(value);
-    if (truth < 0 && strncmp(name, "--group=", 8) == 0) {
-        char word[MESSAGE_MAX] = "";
-        command_text_add(word, " ", value);
-        cli_log(a->command->name, "--group takes no name: write the name alone, as in `%s %s%s`", program_name, a->command->name, word);
-        return false;
-    }
     if (truth < 0) {
         cli_log(a->command->name, "%s is '%s', but must be yes or no", name, value);
         return false;
@@ -154,80 +147,43 @@ static bool take_option(struct arguments *a, const struct scan *found)
     return true;
 }
 
-static bool is_among(const struct setting *flags, const char *name)
-{
-    while (flags->name && strcmp(flags->name, name) != 0)
-        flags++;
-    return flags->name != NULL;
-}
-
-static void add_options(struct scanner *scanner, const struct command *command, const struct setting *of_run)
+static void add_options(struct scanner *scanner, const struct command *command)
 {
     for (const struct setting *s = settings_table; s < settings_table + SETTINGS; s++)
         if (flags_has_setting(command, s))
-            scanner_add(scanner, s, NULL, s->traits & SETTING_IS_NEWER);
+            scanner_add(scanner, s);
 
-    for (const struct setting *f = command->flags; f && f->name; f++) {
-        /* Such a command has got the flags of `run` after its own. */
-        bool is_borrowed = (command->traits & COMMAND_JUDGES_OPTIONS) && is_among(of_run, f->name);
-        scanner_add(scanner, f, older_name(f->name), is_borrowed || (f->traits & SETTING_IS_NEWER));
-    }
+    for (const struct setting *f = command->flags; f && f->name; f++)
+        scanner_add(scanner, f);
 
-    scanner_add(scanner, &flags_output, NULL, false);
-    scanner_add(scanner, &flags_verbose, NULL, false);
-    scanner_add(scanner, &flags_config, NULL, false);
-    scanner_add(scanner, &flags_help, NULL, false);
+    scanner_add(scanner, &flags_output);
+    scanner_add(scanner, &flags_verbose);
+    scanner_add(scanner, &flags_config);
+    scanner_add(scanner, &flags_help);
 }
 
-/* Programs in Go take -lock-name=x, but getopt reads that as -l with a value. Running candidates depend on this, so it is only a warning.
- * Returns false after printing an error, if the first letter is no option. */
-static bool check_dashes(struct arguments *a, const struct scan *found)
+/* Programs in Go take -lock-name=x, but getopt would read that as -l with a value. */
+static void refuse_one_dash(const struct arguments *a, const char *meant)
 {
-    const char *meant = found->meant->name;
-    if (found->result != SCAN_OPTION) {
-        cli_log(a->command->name, "there is no option -%s: write --%s, with two dashes", meant, meant);
-        return false;
-    }
-
     bool chooses_lock = strcmp(meant, "lock") == 0 || strcmp(meant, "lock-name") == 0 || strcmp(meant, "namespace") == 0;
-    a->has_misread_lock |= chooses_lock;
-    cli_log(a->command->name, "-%s is read as -%c, that is --%s%s%s: write --%s, with two dashes%s", meant, meant[0], found->option->name,
-            found->value ? "=" : "", found->value ? found->value : "", meant,
+    cli_log(a->command->name, "there is no option -%s: write --%s, with two dashes%s", meant, meant,
             chooses_lock ? "; if that changes the lock of candidates, stop all of them first, or two can lead at once" : "");
-    return true;
-}
-
-/* Scripts may abbreviate --liveness-probe as --live. So if a JSON object is its value, this changes the word to --liv. */
-static void keep_older_live(int argc, char **words)
-{
-    for (int i = 1; i < argc; i++) {
-        bool has_own_value = strncmp(words[i], "--live=", strlen("--live=")) == 0;
-        bool has_next_value = strcmp(words[i], "--live") == 0 && i + 1 < argc;
-        if (!has_own_value && !has_next_value)
-            continue;
-
-        char *end = words[i] + strlen("--live");
-        const char *value = has_own_value ? end + 1 : words[i + 1];
-        if (value[strspn(value, " \t\r\n")] == '{')
-            memmove(end - 1, end, strlen(end) + 1);
-    }
 }
 
 /* Reads the first `argc` words. Returns true if the command should continue. Else it has printed an error, or it has printed the help
  * and set *ret_code. */
-static bool read_words(struct arguments *a, int argc, const struct setting *of_run, int *ret_code)
+static bool read_words(struct arguments *a, int argc, int *ret_code)
 {
     struct scanner scanner;
     struct scan found;
-    bool has_older_group = false;
 
-    if (a->command->flags && is_among(a->command->flags, "live"))
-        keep_older_live(argc, a->words);
     scanner_begin(&scanner, argc, a->words, false);
-    add_options(&scanner, a->command, of_run);
+    add_options(&scanner, a->command);
     while (scanner_next(&scanner, &found)) {
-        if (found.meant && found.meant != &flags_help && !check_dashes(a, &found))
+        if (found.meant && found.meant != &flags_help) {
+            refuse_one_dash(a, found.meant->name);
             return false;
+        }
         if (found.option == &flags_help && (!found.value || strcmp(found.value, "all") == 0)) {
             signal(SIGPIPE, SIG_IGN);                                            /* `--help | head` is no failure */
             flags_print_help(a->command, found.value || !isatty(STDOUT_FILENO)); /* who searches in the help needs all of it */
@@ -238,11 +194,7 @@ static bool read_words(struct arguments *a, int argc, const struct setting *of_r
             return false;
 
         a->has_output |= found.option == &flags_output;
-        has_older_group |= older_name(found.option->name) && strncmp(found.word, "--g", 3) == 0;
     }
-    if (has_older_group)
-        cli_log(a->command->name, "--group takes no name, but is read as --signal-group, which sends signals to CMD's whole process group: "
-                                  "write --signal-group for that, or omit --group if you only meant to name the GROUP");
 
     if (argc - scanner.next > OPERANDS_MAX) {
         cli_log(a->command->name, "more than %d names", OPERANDS_MAX);
@@ -263,8 +215,8 @@ static void list_other_names(const struct setting *file_flags, const char **ret)
     for (const struct setting *f = file_flags; f->name; f++) {
         if (!(f->traits & SETTING_HAS_NO_KEY))
             *ret++ = f->name;
-        if (older_name(f->name))
-            *ret++ = older_name(f->name);
+        if (other_key(f->name))
+            *ret++ = other_key(f->name);
     }
     *ret = NULL;
 }
@@ -279,11 +231,6 @@ struct configured {
 static bool find_configured(struct arguments *a, const char *name, struct configured *ret)
 {
     const char *value = setting_in_environment(name, ret->name);
-    /* `leasehold run` sets LEASEHOLD_GROUP to the name of its group for CMD, together with LEASEHOLD_FENCING_TOKEN. That is not the option
-     * --group. */
-    if (value && strcmp(name, "group") == 0 && (setting_truth(value) < 0 || getenv("LEASEHOLD_FENCING_TOKEN")))
-        value = NULL;
-
     char origin[SETTING_NAME_MAX];
     snprintf(origin, sizeof origin, "variable %s", ret->name);
     if (value && options_set_other(a->options, name, value, origin) < 0)
@@ -308,11 +255,10 @@ static bool complete_flag(struct arguments *a, const struct setting *flag)
         return true;
 
     struct configured found;
-    const char *older = older_name(flag->name);
     if (!find_configured(a, flag->name, &found))
         return false;
-    if (!found.value && older && !find_configured(a, older, &found))
-        return false;
+    if (!found.value && other_key(flag->name))
+        found.value = options_other(a->options, other_key(flag->name));
     return !found.value || set_flag(a, flag, found.name, found.value);
 }
 
@@ -432,7 +378,7 @@ bool flags_parse(const struct command *command, const struct setting *file_flags
     }
 
     ret->options->traits.shares_terminal = !asks_nobody && (isatty(STDIN_FILENO) || isatty(STDERR_FILENO));
-    if (read_words(ret, argc, file_flags, ret_code) && apply(ret, file_flags))
+    if (read_words(ret, argc, ret_code) && apply(ret, file_flags))
         return true;
     flags_free(ret);
     return false;

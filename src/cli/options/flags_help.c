@@ -156,7 +156,7 @@ void flags_print_flag(const struct setting *f)
 
 bool flags_is_for_server(const struct setting *setting)
 {
-    return (setting->traits & ~(unsigned)SETTING_IS_NEWER) == SETTING_FOR_SERVER;
+    return setting->traits == SETTING_FOR_SERVER;
 }
 
 enum section { EVERYDAY, RARE, SERVER };

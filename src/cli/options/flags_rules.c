@@ -274,20 +274,9 @@ static void print(void *context, bool refuses, const char *message)
         cli_log(a->command->name, "%s", message);
 }
 
-void flags_rules_name_lock(const struct arguments *a, const char *command)
-{
-    struct lock_address lock;
-    bool has_one_group = a->operands_count == 1 && !value_of(a, "slots");
-    locks_find(a->options, LOCK_NAMED, "", has_one_group ? a->operands[0] : "GROUP", &lock);
-    cli_log(command, "the lock in use%s is the %s %s%s%s", has_one_group ? "" : " for each GROUP", has_lease(a) ? "Lease" : "ConfigMap",
-            lock.namespace_, lock.namespace_[0] ? "/" : "", lock.name);
-}
-
 bool flags_rules_check(struct arguments *a)
 {
     if (a->json && a->command->traits & COMMAND_RUNS_LONG)
         cli_log_set_style(CLI_LOG_JSON); /* the file of settings may have chosen it */
-    if (a->has_misread_lock && !(a->command->traits & COMMAND_IS_FOR_POD))
-        flags_rules_name_lock(a, a->command->name);
     return flags_rules_apply(a, print, a);
 }

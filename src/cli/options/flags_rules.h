@@ -34,7 +34,5 @@ bool flags_rules_apply(const struct arguments *a, flags_rules_report *report, vo
 
 /* The same, but prints the messages to stderr. */
 bool flags_rules_check(struct arguments *a);
-/* Logs which lock the arguments choose. */
-void flags_rules_name_lock(const struct arguments *a, const char *command);
 
 #endif

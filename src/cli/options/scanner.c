@@ -15,14 +15,7 @@ void scanner_begin(struct scanner *s, int argc, char **argv, bool stops_at_opera
     opterr = 0;
 }
 
-static void add_name(struct option *names, struct option name)
-{
-    while (names->name)
-        names++;
-    *names = name;
-}
-
-void scanner_add(struct scanner *s, const struct setting *option, const char *other_name, bool is_newer)
+void scanner_add(struct scanner *s, const struct setting *option)
 {
     struct option name = { option->name, optional_argument, NULL, FIRST_LONG + (int)s->count };
     if (flags_needs_value(option))
@@ -30,30 +23,12 @@ void scanner_add(struct scanner *s, const struct setting *option, const char *ot
     else if (option->traits & SETTING_TAKES_NO_VALUE)
         name.has_arg = no_argument;
 
+    s->names[s->count] = name;
     s->options[s->count++] = option;
-    add_name(s->names, name);
-    if (!is_newer)
-        add_name(s->older_names, name);
-    if (other_name) {
-        name.name = other_name;
-        add_name(s->names, name);
-        add_name(s->older_names, name);
-    }
 
     size_t used = strlen(s->letters);
     if (option->letter)
         snprintf(s->letters + used, sizeof s->letters - used, "%c%s", option->letter, flags_needs_value(option) ? ":" : "");
-}
-
-/* getopt accepts the beginning of a name if it is unique. If a newer option has made it ambiguous, it keeps its meaning. */
-static int next_code(const struct scanner *s)
-{
-    int code = getopt_long(s->argc, s->argv, s->letters, s->names, NULL);
-    if (code != '?' || optopt)
-        return code;
-
-    optind--;
-    return getopt_long(s->argc, s->argv, s->letters, s->older_names, NULL);
 }
 
 static size_t index_of(const struct scanner *s, int code)
@@ -103,7 +78,7 @@ static const struct setting *look_ahead(struct scanner *s)
 bool scanner_next(struct scanner *s, struct scan *ret)
 {
     const struct setting *meant = look_ahead(s);
-    int code = next_code(s);
+    int code = getopt_long(s->argc, s->argv, s->letters, s->names, NULL);
     s->next = optind;
     if (code == -1)
         return false;

@@ -18,9 +18,9 @@ struct scanner {
     const struct setting *options[OPTIONS_MAX];
     const char *last[OPTIONS_MAX]; /* the last value of each of them; NULL: none yet */
 
-    /* For getopt: the short options, the long ones, and those of them that are not newer. */
+    /* For getopt: the short options, and the long ones. */
     char letters[64];
-    struct option names[OPTIONS_MAX], older_names[OPTIONS_MAX];
+    struct option names[OPTIONS_MAX];
 };
 
 enum scan_result { SCAN_OPTION, SCAN_UNKNOWN_NAME, SCAN_UNKNOWN_LETTER, SCAN_MISSING_VALUE, SCAN_NEEDLESS_VALUE };
@@ -39,8 +39,7 @@ struct scan {
 /* Unless `stops_at_operand`, operands may stand between options, and are moved behind them. */
 void scanner_begin(struct scanner *s, int argc, char **argv, bool stops_at_operand);
 
-/* Accepts `option`, also under `other_name` unless that is NULL. With `is_newer`, an abbreviation means it only if it fits no other. */
-void scanner_add(struct scanner *s, const struct setting *option, const char *other_name, bool is_newer);
+void scanner_add(struct scanner *s, const struct setting *option);
 
 /* Returns true and the next option or error, or false after the last one. */
 bool scanner_next(struct scanner *s, struct scan *ret);

@@ -20,8 +20,7 @@ const struct setting run_flags[FLAGS + 1] = {
     [FLAG_GROUP] = { "signal-group", 0, NULL, .help = "send signals to CMD's whole process group, not to CMD alone" },
     [FLAG_DRAIN_TIMEOUT] = { "drain-timeout", 0, "DURATION",
                              .help = "time for CMD to stop after TERM or INT, in a handover, or after a failed probe [25s]" },
-    [FLAG_POD_HAS_DATA] = { "pod-has-data", 0, NULL, .help = "reserve the whole --stop-timeout, even if CMD has stopped quickly before",
-                            .traits = SETTING_IS_NEWER },
+    [FLAG_POD_HAS_DATA] = { "pod-has-data", 0, NULL, .help = "reserve the whole --stop-timeout, even if CMD has stopped quickly before" },
     [FLAG_ALLOW_NEW_PRIVS] = { "allow-new-privs", 0, NULL, .help = "let CMD gain privileges, as a set-user-ID program does" },
     [FLAG_RUN_AS] = { "run-as", 0, "USER[:GROUP]", .help = "run CMD as this user; Leasehold itself must run as root" },
     [FLAG_ON_OUTAGE] = { "on-outage", 0, "stop|pause",
@@ -32,8 +31,7 @@ const struct setting run_flags[FLAGS + 1] = {
                             "wait-turn` before it works" },
     [FLAG_WARM_ANNOUNCES] = { "warm-announces", 0, NULL,
                               .help = "with --warm: declare that CMD announces when it has loaded, for example by calling `wait-turn`; "
-                                      "trials, takeovers by priority and /readyz then wait for the announcement",
-                              .traits = SETTING_IS_NEWER },
+                                      "trials, takeovers by priority and /readyz then wait for the announcement" },
     [FLAG_CHECK] = { "check", 0, "COMMAND",
                      .help = "health check of CMD: a shell command that runs regularly; while it keeps failing, CMD is stopped, and "
                              "another candidate can lead" },
@@ -43,7 +41,7 @@ const struct setting run_flags[FLAGS + 1] = {
     [FLAG_STARTUP_PROBE] = { "startup-probe", 0, "JSON",
                              .help = "Kubernetes Probe object that CMD must pass before the other probes begin; if this probe fails, stop "
                                      "CMD and exit with status 1",
-                             .traits = SETTING_HAS_NO_KEY | SETTING_IS_NEWER },
+                             .traits = SETTING_HAS_NO_KEY },
     [FLAG_LIVENESS_PROBE] = { "liveness-probe", 0, "JSON",
                               .help = "Kubernetes Probe object that says whether CMD still works; if this probe fails, stop CMD and exit "
                                       "with status 1",
@@ -58,10 +56,9 @@ const struct setting run_flags[FLAGS + 1] = {
                         .traits = SETTING_HAS_NO_KEY },
     [FLAG_HEALTHY_AFTER] = { "healthy-after", 0, "DURATION",
                              .help = "with --revision: CMD is healthy once it has run and passed its probes for this long [5s]",
-                             .traits = SETTING_HAS_NO_KEY | SETTING_IS_NEWER },
+                             .traits = SETTING_HAS_NO_KEY },
     [FLAG_UNREADY_IF_STRANDED] = { "unready-if-stranded", 0, NULL,
-                                   .help = "fail /readyz on a former leader that the lock or its label still names",
-                                   .traits = SETTING_IS_NEWER },
+                                   .help = "fail /readyz on a former leader that the lock or its label still names" },
     [FLAG_CLEANUP] = { "cleanup", 0, "COMMAND",
                        .help = "shell command that runs after CMD and its descendants have ended or were killed, and before the lease is "
                                "released; it also runs when Leasehold starts, unless --once-every skips CMD" },

@@ -173,12 +173,10 @@ static void options_of_run_come_from_environment_and_file(void **state)
     assert_non_null(file);
     fputs("identity = file\ndrain-timeout = 3s # short\nonce = yes\nhttp = :1\ngroup = true\noutput = json\n", file);
     fclose(file);
-    static const struct setting flags[] = { { "drain-timeout", 0, "DURATION", .help = "" },
-                                            { "once", 0, NULL, .help = "" },
-                                            { "http", 0, "ADDRESS", .help = "" },
-                                            { "group", 0, NULL, .help = "" },
-                                            { "one-of", 0, "", .help = "" },
-                                            { 0 } };
+    static const struct setting flags[] = {
+        { "drain-timeout", 0, "DURATION", .help = "" }, { "once", 0, NULL, .help = "" }, { "http", 0, "ADDRESS", .help = "" },
+        { "signal-group", 0, NULL, .help = "" },        { "one-of", 0, "", .help = "" }, { 0 }
+    };
     static const struct command command = { .name = "run", .flags = flags, .settings = ALL, .traits = COMMAND_RUNS_LONG };
     char run[] = "run", config[] = "--config", http[] = "--http=:3", not_once[] = "--once=no", name[] = "g";
     char *words[] = { run, name, config, path, http, not_once, NULL };
@@ -226,28 +224,20 @@ static void options_of_run_come_from_environment_and_file(void **state)
     unlink(path);
 }
 
-/* An option keeps its older name, on the command line, in the environment and in the file. */
-static void an_older_name_goes_on_working(void **state)
+static void a_stored_file_keeps_the_key_group(void **state)
 {
     (void)state;
     int code;
     static const struct command command = { .name = "run", .flags = run_flags, .settings = ALL, .traits = COMMAND_RUNS_LONG };
-    static const char *const names[] = { "--signal-group", "--group", "--group=yes" };
-    char run[] = "run", group[] = "g", *words[] = { run, group, NULL, NULL };
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-        words[2] = (char *)(uintptr_t)names[i];
-        assert_true(flags_parse(&command, run_flags, true, 3, words, &a, &code));
-        assert_non_null(a.values[FLAG_GROUP]);
-        flags_free(&a);
-    }
-    static const char *const variables[] = { "LEASEHOLD_GROUP", "LEASEHOLD_SIGNAL_GROUP" };
-    for (size_t i = 0; i < sizeof variables / sizeof *variables; i++) {
-        setenv(variables[i], "yes", 1);
-        assert_true(flags_parse(&command, run_flags, true, 2, words, &a, &code));
-        assert_non_null(a.values[FLAG_GROUP]);
-        flags_free(&a);
-        unsetenv(variables[i]);
-    }
+    char path[] = "/tmp/leasehold-test-XXXXXX", run[] = "run", config[] = "--config", *words[] = { run, config, path, NULL };
+    FILE *file = fdopen(mkstemp(path), "w");
+    assert_non_null(file);
+    fputs("group = yes\n", file);
+    fclose(file);
+    assert_true(flags_parse(&command, run_flags, true, 3, words, &a, &code));
+    assert_non_null(a.values[FLAG_GROUP]);
+    flags_free(&a);
+    unlink(path);
 }
 
 static void what_is_wrong_ends_with_2_and_nothing_to_free(void **state)
@@ -303,7 +293,7 @@ int main(void)
         cmocka_unit_test(what_is_wrong_ends_with_2_and_nothing_to_free),
         cmocka_unit_test(short_options_may_have_an_equals_sign),
         cmocka_unit_test(options_of_run_come_from_environment_and_file),
-        cmocka_unit_test(an_older_name_goes_on_working),
+        cmocka_unit_test(a_stored_file_keeps_the_key_group),
         cmocka_unit_test(as_many_names_as_there_is_room_for),
         cmocka_unit_test(no_setting_is_called_as_kubernetes_calls_services),
     };
