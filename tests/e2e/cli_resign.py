@@ -109,7 +109,7 @@ class Resign(World):
             leader, before = self.leader(lock, "g"), self.beside(lock)
             result = self.leasehold("transfer", "g", "--lock", lock, "--to", "nobody", "--timeout", "2s")
             self.assertEqual((result.returncode, result.stdout, len(result.stderr.splitlines())), (1, "", 1))
-            self.assertIn("no candidate of g has the name nobody, and no Pod of that name is running", result.stderr)
+            self.assertIn("no candidate of g has answered to the name nobody", result.stderr)
             self.assertIn(f"{leader} was not asked to hand over", result.stderr)
             self.assertEqual(self.beside(lock), before, "the offer is taken back, and nothing else")
             self.assertEqual([e().count("started_leading") + e().count("stop_work") for e in events.values() if "started_leading" in e()], [1])
@@ -147,21 +147,6 @@ class Resign(World):
             result = self.leasehold("transfer", "g", "--lock", lock, "--to", "d", "--timeout", "1s")
             self.assertEqual((result.returncode, self.leader(lock, "g")), (1, "a"), result.stderr)
             self.assertEqual(self.leasehold("transfer", "g", "--lock", lock, "--to", "c").stdout, "c\n")
-
-    @pytest.mark.timed
-    def test_a_running_pod_counts_where_nobody_answers(self):
-        """Older candidates know requests and no offers. Here none is behind the Pod, and another candidate takes the lock."""
-        self.three("lease", "g")
-        pods = "/api/v1/namespaces/default/pods"
-        pod = self.request("POST", pods, {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "old"}, "spec": {"containers": [{"name": "c", "image": "i"}]}})
-        result = self.leasehold("transfer", "g", "--to", "old", "--timeout", "2500ms")  # half of it is left to read the Pod
-        self.assertIn("no Pod of that name is running", result.stderr, "it is pending")
-        wait_for(lambda: self.token("lease"), "a renewal")
-        pod["status"] = {"phase": "Running"}
-        self.request("PUT", f"{pods}/old/status", pod)
-        result = self.leasehold("transfer", "g", "--to", "old")
-        self.assertEqual(result.returncode, 1)
-        self.assertIn("and not old", result.stderr)
 
     @pytest.mark.timed(long_lease=True)  # `transfer` waits only briefly for the candidate
     def test_resign_right_after_a_transfer(self):

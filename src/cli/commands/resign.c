@@ -1,7 +1,7 @@
 /* `leasehold resign` and `transfer`: request the leader of a lock to hand it over, and wait for the next leader.
  *
  * `transfer` first offers the lock to the named candidate (wire/handover.h). The leader receives the request only after that candidate has
- * accepted. Candidates of older versions do not answer offers. For them it is enough that a Pod of that name is running. */
+ * accepted. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,12 +12,10 @@
 #include "cli/commands/commands.h"
 #include "cli/client/api.h"
 #include "cli/output/log.h"
-#include "roster/leader_pod.h"
 #include "wire/dialect.h"
 #include "wire/handover.h"
 #include "wire/note.h"
 #include "wire/object.h"
-#include "wire/pod.h"
 #include "wire/request.h"
 
 enum { FLAG_TIMEOUT, FLAG_TO, FLAGS };
@@ -168,20 +166,8 @@ static bool has_next_leader(const struct client *c, const leasehold_group *g, ch
     return leader[0] && (strcmp(leader, c->holder) != 0 || r.acquired_us != c->acquired_us);
 }
 
-/* Sends the request again when the record contains the token. An older leader understands nothing else. */
-static int make_exact(struct client *c, const leasehold_group *g)
-{
-    struct leasehold_record r = { .size = sizeof r };
-    if (!c->request.inexact || leasehold_group_record(g, &r) != 1 || !r.token[0])
-        return EXIT_OK;
-    uint64_t sent = c->request.token;
-    c->request.inexact = false;
-    c->request.token = strtoull(r.token, NULL, 10);
-    return c->request.token == sent ? EXIT_OK : write_request(c, &c->request);
-}
-
 /* Waits until there is a leader in a later term. */
-static int await_handover(struct client *c, struct session *s, const leasehold_group *g)
+static int await_handover(const struct client *c, struct session *s, const leasehold_group *g)
 {
     int64_t free_since_ns = 0;
     bool warned = false;
@@ -195,9 +181,6 @@ static int await_handover(struct client *c, struct session *s, const leasehold_g
                 cli_log(c->command, "%s leads now, and not %s: is that a candidate of %s?", leader, c->request.to, c->group);
             return as_requested ? EXIT_OK : EXIT_FAILED;
         }
-        int code = leader[0] ? make_exact(c, g) : EXIT_OK;
-        if (code != EXIT_OK)
-            return code;
         if (!free_since_ns && !leader[0])
             free_since_ns = now_ns();
         if (!warned && !leader[0] && now_ns() - free_since_ns >= FREE_NS) {
@@ -235,34 +218,10 @@ static int read_lock(const struct client *c, int64_t timeout_ns, bool complains,
     return code;
 }
 
-enum pod_state { POD_RUNS, POD_DOES_NOT, POD_UNKNOWN };
-
-/* Checks whether the Pod of the named candidate is running. */
-static enum pod_state find_pod_state(const struct client *c, const char *namespace_)
+static int complain_of_silence(const struct client *c)
 {
-    char name[MEMBER_NAME_MAX + 1], path[POD_PATH_MAX];
-    struct api_answer answer;
-    json_t *object = NULL;
-    struct pod pod;
-    if (!leader_pod_name(c->request.to, name) || pod_path(namespace_, name, path, sizeof path) < 0)
-        return POD_DOES_NOT;
-    api_request(c->api, "GET", path, NULL, NULL, c->until_ns - now_ns(), &answer);
-    enum pod_state state = answer.status == 404 ? POD_DOES_NOT : POD_UNKNOWN;
-    if (answer.status == 200 && object_parse(answer.body, answer.size, &object) == 0 && pod_read(object, &pod) == 0)
-        state = pod.phase == MEMBER_RUNNING && !pod.terminating ? POD_RUNS : POD_DOES_NOT;
-    json_decref(object);
-    api_answer_clear(&answer);
-    return state;
-}
-
-/* Decides whether to send the request to the leader although the offer was not answered. */
-static int judge_silence(const struct client *c, const char *namespace_)
-{
-    enum pod_state pod = find_pod_state(c, namespace_);
-    if (pod == POD_RUNS)
-        return EXIT_OK;
-    cli_log(c->command, "no candidate of %s has the name %s, and %s: %s was not asked to hand over", c->group, c->request.to,
-            pod == POD_DOES_NOT ? "no Pod of that name is running" : "whether a Pod of that name is running cannot be read", c->holder);
+    cli_log(c->command, "no candidate of %s has answered to the name %s: %s was not asked to hand over", c->group, c->request.to,
+            c->holder);
     if (strncmp(c->request.to, "pod/", 4) == 0) /* from `kubectl get pods -o name`; it is kept, since an identity may begin like this */
         cli_log(c->command, "give the name of the Pod without 'pod/'");
     return EXIT_FAILED;
@@ -294,7 +253,7 @@ static int await_answer(const struct client *c, struct session *s, const leaseho
         if (result > 0)
             return result;
         if (result == 0 || now_ns() >= until_ns)
-            return judge_silence(c, leasehold_group_namespace(g));
+            return complain_of_silence(c);
     }
 }
 
