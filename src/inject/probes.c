@@ -112,22 +112,6 @@ static int append_escaped(const char *text, size_t size, void *buffer)
     return b->is_full ? -1 : 0;
 }
 
-/* Kubernetes 1.38 fills in this default, which older images of Leasehold reject. */
-static bool drop_protocol(json_t *probe)
-{
-    return tree_is(probe, "httpGet.protocol", "HTTP1") && json_object_del(tree_get(probe, "httpGet"), "protocol") == 0;
-}
-
-static void drop_protocol_of_option(struct inject *j, const char *option)
-{
-    char text[PROBE_BYTES_MAX];
-    json_t *probe = json_loads(tree_text(j->options, option), JSON_REJECT_DUPLICATES, NULL);
-    size_t size = drop_protocol(probe) ? json_dumpb(probe, text, sizeof text, JSON_COMPACT) : 0;
-    if (size > 0 && size <= sizeof text)
-        tree_set(j->options, option, json_stringn(text, size));
-    json_decref(probe);
-}
-
 static void take_probe(struct inject *j, const char *field, const char *option, json_t *probe)
 {
     struct buffer b = { .size = 0 };
@@ -139,7 +123,6 @@ static void take_probe(struct inject *j, const char *field, const char *option, 
         tree_set(probe, "tcpSocket.port", json_integer(tree_number(probe, "grpc.port", 0)));
         json_object_del(probe, "grpc");
     }
-    drop_protocol(probe);
     resolve_address(j, field, tree_get(probe, "httpGet"));
     resolve_address(j, field, tree_get(probe, "tcpSocket"));
     TREE_EACH (word, tree_get(probe, "exec.command"))
@@ -156,7 +139,6 @@ static void take_probe(struct inject *j, const char *field, const char *option, 
 void inject_take_probes(struct inject *j)
 {
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
-        drop_protocol_of_option(j, kinds[i].option);
         json_t *present = tree_get(j->container, kinds[i].field);
         if (!present || (j->was_wrapped && tree_is(present, "httpGet.port", PORT_NAME)))
             continue;

@@ -247,10 +247,9 @@ def test_other_dollars_are_protected_and_a_host_can_be_a_variable():
     assert '["$$$$"]' in output and '"host":"${A}","path":"/$$$$"' in output
 
 
-def test_the_default_protocol_does_not_reach_older_images():
+def test_only_the_default_protocol_is_accepted():
     probe = {"httpGet": {"port": 80, "protocol": "HTTP1"}}
-    assert "HTTP1" not in inject([workload(livenessProbe=probe)])
-    assert '--liveness-probe={"httpGet":{"port":80}}' in inject([workload()], f"--liveness-probe={json.dumps(probe)}")
+    assert "HTTP1" in inject([workload(livenessProbe=probe)])
     assert "protocol 'HTTP2' is not supported" in call([workload(livenessProbe={"httpGet": {"port": 80, "protocol": "HTTP2"}})]).stderr
 
 

@@ -166,38 +166,6 @@ def test_the_users_constraint_decides_alone(server):
     assert Copy(server, injected(server, "mixed", topologySpreadConstraints=[constraint])).spread() == (1, 1)
 
 
-# ---- earlier output -------------------------------------------------------------------------------------------------
-
-
-def earlier_output(server):
-    deployment = injected(server, "wide")
-    pod = deployment["spec"]["template"]["spec"]
-    pod.pop("affinity", None)
-    pod["volumes"][1]["emptyDir"] = {}
-    pod["topologySpreadConstraints"] = [{"maxSkew": 1, "topologyKey": HOST, "whenUnsatisfiable": "ScheduleAnyway", "labelSelector": SELECTOR,
-                                         "matchLabelKeys": ["pod-template-hash"]}]
-    return text_of(deployment)
-
-
-@pytest.mark.parametrize(("first", "source", "then"), [
-    (CLIENT, "original", CLIENT), (CLIENT, "cluster", CLIENT), (CREATE, "output", CLIENT), (CREATE, "cluster", CLIENT), (SERVER, "output", SERVER),
-], ids=lambda value: value if isinstance(value, str) else "".join(value[:2]))
-def test_apply_removes_the_earlier_constraint(server, first, source, then):
-    app, text = App(server), earlier_output(server)
-    app.send(text, *first)
-    if source == "cluster":
-        text = app.kubectl("get", "deployment/web", "-o", "yaml")
-        text = "".join(line for line in text.splitlines(keepends=True) if "resourceVersion" not in line)  # the controller still writes
-    elif source == "original":
-        text = text_of(workload(pod={"nodeSelector": {"pool": "wide"}}))
-    app.send(app.inject(text, *["--replicas=3"] * (source == "original")), *then)
-
-    pod = app.items("deployments", "apis/apps/v1")[0]["spec"]["template"]["spec"]
-    assert "topologySpreadConstraints" not in pod
-    assert pod["affinity"]["podAntiAffinity"] == {PREFERRED: [{"weight": 1, "podAffinityTerm": {"topologyKey": HOST, "labelSelector": SELECTOR}}]}
-    assert {"name": "leasehold-lock", "emptyDir": {"medium": "Memory", "sizeLimit": "1Mi"}} in pod["volumes"]
-
-
 @pytest.mark.parametrize(("first", "then"), [(CLIENT, CLIENT), (CREATE, CLIENT), (SERVER, SERVER)], ids=lambda words: "".join(words[:2]))
 def test_apply_removes_our_term_beside_preferred_nodes(server, first, then):
     app, text = App(server), with_our_term(server)

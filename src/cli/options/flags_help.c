@@ -34,7 +34,7 @@ const char *flags_objection_for_pod(const char *name)
         { "config", "the Role and the releaser depend on the settings in that file; give them as options" },
         { "identity local-lock revision", "each Pod gets its own; omit it" },
         { "in-application unready-if-stranded", "inject sets it as a variable; omit it" },
-        { "pod-has-data", "older images reject the option; set LEASEHOLD_POD_HAS_DATA to yes or no in the container's env" },
+        { "pod-has-data", "set LEASEHOLD_POD_HAS_DATA to yes or no in the container's env" },
         { "once-every", "Kubernetes would restart the container after each run; use a CronJob" },
     };
     for (size_t i = 0; i < sizeof objections / sizeof *objections; i++)

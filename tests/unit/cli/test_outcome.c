@@ -193,15 +193,13 @@ static void warnings_of_the_node_need_verbose(void **unused)
     assert_int_equal(report.count, 5);
 }
 
-static void an_old_image_is_named(void **unused)
+static void the_last_line_of_the_log_is_shown(void **unused)
 {
     (void)unused;
     struct outcome o = { .state = OUTCOME_STOPPED, .text = "ended", .advice = "mend it" };
     report.count = 0;
-    outcome_explain(&o, "leasehold: there is no command '__preflight'; `leasehold help` lists them\n", &report);
     outcome_explain(&o, "first\nlast\n", &report);
-    expect_finding(0, DOCTOR_FAIL, "image", "the image of Leasehold is too old for this check", "give --image with a newer version");
-    expect_finding(1, DOCTOR_FAIL, "pod", "ended, and its log ends with: last", "mend it");
+    expect_finding(0, DOCTOR_FAIL, "pod", "ended, and its log ends with: last", "mend it");
 }
 
 int main(void)
@@ -211,7 +209,7 @@ int main(void)
         cmocka_unit_test(a_pull_may_take_five_minutes),          cmocka_unit_test(an_autoscaler_may_add_a_node),
         cmocka_unit_test(other_containers_do_not_count),         cmocka_unit_test(another_check_is_over_at_its_end_or_limit),
         cmocka_unit_test(a_log_counts_only_with_its_verdict),    cmocka_unit_test(a_log_may_be_json),
-        cmocka_unit_test(warnings_of_the_node_need_verbose),     cmocka_unit_test(an_old_image_is_named),
+        cmocka_unit_test(warnings_of_the_node_need_verbose),     cmocka_unit_test(the_last_line_of_the_log_is_shown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
