@@ -136,13 +136,12 @@ enum lock_use locks_judge(enum lock_role role, const struct lock_address *a, con
 
 static void explain_former(const struct lock_address *a, const char *group, char ret[MESSAGE_MAX])
 {
-    char what[SETTING_NAME_MAX] = "that Lease";
-    if (a->dialect->shared)
-        snprintf(what, sizeof what, "its key leasehold.term.%.63s", group);
+    bool is_shared = a->dialect->shared;
     snprintf(ret, MESSAGE_MAX,
-             "this group has used another lock than the settings name, so this process does not campaign: set lock=%.9s, namespace=%.63s "
-             "and lock-name=%.63s to stay there; or stop all candidates, and delete %.90s",
-             a->dialect->name, a->namespace_, a->name, what);
+             "this group has used another lock than the settings name, so no candidate with these settings campaigns: set lock=%.9s, "
+             "namespace=%.63s and lock-name=%.253s to stay there; or stop all candidates, and delete %.30s%.253s "
+             "(docs/reference/camel.md#the-lock-of-an-earlier-release)",
+             a->dialect->name, a->namespace_, a->name, is_shared ? "its key leasehold.term." : "that Lease", is_shared ? group : "");
 }
 
 static void explain_camel(const struct lock_address *camels, char ret[MESSAGE_MAX])

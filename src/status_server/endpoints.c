@@ -278,16 +278,25 @@ static void serve_waiters(struct status_server *p)
     }
 }
 
+/* Returns true and a line with the reason if the group cannot take part in its election. */
+static bool lacks_election(leasehold_group *g, char ret[MESSAGE_MAX + 1])
+{
+    struct leasehold_record record = { .size = sizeof record };
+    bool has_read = leasehold_group_record(g, &record) == 1;
+
+    BUG_UNLESS(mutex_lock(g->mutex) == 0);
+    bool lacks = !has_read || g->has_used_former_lock;
+    snprintf(ret, MESSAGE_MAX + 1, "%s\n", g->refusal ? g->refusal : "the lock has not been read yet");
+    mutex_unlock(g->mutex);
+    return lacks;
+}
+
 static void answer_readyz(struct status_server *p, struct httpd_connection *c, const char *query)
 {
     char why[MESSAGE_MAX], line[MESSAGE_MAX + 1];
     bool by_worker = query && strcmp(query, "worker") == 0;
     for (size_t i = 0; i < p->group_count; i++) {
-        struct leasehold_record record = { .size = sizeof record };
-        if (leasehold_group_record(p->groups[i], &record) != 1) {
-            BUG_UNLESS(mutex_lock(p->groups[i]->mutex) == 0);
-            snprintf(line, sizeof line, "%s\n", p->groups[i]->refusal ? p->groups[i]->refusal : "the lock has not been read yet");
-            mutex_unlock(p->groups[i]->mutex);
+        if (lacks_election(p->groups[i], line)) {
             reply_text(c, 503, line);
             return;
         }

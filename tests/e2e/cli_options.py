@@ -93,8 +93,6 @@ class Options(Workers):
         self.assertIn("leaders-", self.leasehold("status", "--config", file).stdout)
 
         file.write_text("camel.cluster.kubernetes.resource-type=Lease\n")
-        self.assertEqual(self.leasehold("run", "g", "--", "true").returncode, 0)
-        self.assertIn("and lock-name=g to stay there", self.leasehold("doctor", "g", "--config", file).stdout)
         log = self.folder / "unreachable"
         with log.open("w") as stderr:
             self.spawn(LEASEHOLD, "run", "g", "--config", file, "--server", "http://127.0.0.1:1", "--", "true", stderr=stderr)

@@ -1,7 +1,7 @@
 /* Reads the other locks with which this group may be led: that of an earlier release, and Camel's (settings/locks.h).
  *
  * The election begins only when all of them are known. Afterwards a candidate reads them again and again. While one of them is used, the
- * group is refused: it has no work, and writes nothing but a release.
+ * group is refused: it has no work, and writes nothing but a release. An observer reads only the former lock, once, and warns.
  *
  * Most groups have no other locks, and do not use this feature. */
 #include "base/time.h"
@@ -16,7 +16,14 @@ enum { READS_IN_A_LEASE = 4 }; /* Camel begins its work one lease duration after
 
 /* A server also forbids everything while a Role is being applied. So a first 403 counts only if it comes again after a read of the named
  * lock was allowed. */
-enum knowledge { UNKNOWN = 0, TESTING_RIGHTS, RIGHTS_WORK, FORBIDDEN, UNUSED, USED };
+enum knowledge {
+    UNKNOWN = 0,
+    TESTING_RIGHTS, /* after a first 403: the named lock is read next */
+    RIGHTS_WORK,    /* that read was allowed: this lock is read again */
+    FORBIDDEN,
+    UNUSED,
+    USED,
+};
 
 struct other_lock {
     leasehold_group *group;
@@ -39,6 +46,16 @@ static struct other_locks *locks_of(const leasehold_group *g)
     return g->states[FEATURE_OTHER_LOCKS];
 }
 
+static bool is_known(const struct other_lock *other)
+{
+    return other->knowledge == FORBIDDEN || other->knowledge == UNUSED || other->knowledge == USED;
+}
+
+static bool is_observer(const leasehold_group *g)
+{
+    return election_role(&g->election) == ELECTION_ROLE_OBSERVER;
+}
+
 static int64_t interval_of(const leasehold_group *g)
 {
     return election_settings(&g->election)->lease_duration_ns / READS_IN_A_LEASE;
@@ -56,8 +73,10 @@ static void update_refusal(leasehold_group *g)
             g->refusal = all->refusal;
         }
     }
+    g->has_used_former_lock = all->locks[LOCK_FORMER].knowledge == USED;
     if (!g->refusal)
         return;
+
     lock_warn_refused(g, g->refusal);
     group_step(g, &(struct election_event){ .kind = ELECTION_LED_ELSEWHERE });
 }
@@ -73,15 +92,15 @@ static void learn(struct other_lock *other, enum knowledge knowledge)
 {
     leasehold_group *g = other->group;
     char text[MESSAGE_MAX];
-    if (knowledge == FORBIDDEN && other->knowledge != FORBIDDEN && other->role >= LOCK_CAMELS) {
+    if (knowledge == FORBIDDEN && other->knowledge != FORBIDDEN && other->role != LOCK_FORMER) {
         locks_explain_forbidden(&other->address, text);
         lock_warn_group(g->lock, g, text);
     }
 
     other->knowledge = knowledge;
-    if (knowledge < FORBIDDEN)
+    if (!is_known(other))
         group_set_timer(g, &other->timer, 0);
-    else
+    else if (!is_observer(g))
         group_set_timer(g, &other->timer, knowledge == FORBIDDEN ? FORBIDDEN_PAUSE_NS : interval_of(g));
 
     if (g->begin)
@@ -166,7 +185,7 @@ static void on_timer(struct timer *timer)
 static bool must_read(const leasehold_group *g, const leasehold_options *o, enum lock_role role, struct lock_address *ret)
 {
     bool exists = locks_find(o, role, g->service->namespace_, g->name, ret);
-    return exists && role != LOCK_NAMED && election_role(&g->election) != ELECTION_ROLE_OBSERVER;
+    return exists && role != LOCK_NAMED && (role == LOCK_FORMER || !is_observer(g));
 }
 
 static bool is_used(const leasehold_group *g, const leasehold_options *o)
@@ -197,7 +216,7 @@ static bool may_begin(leasehold_group *g)
     for (struct other_lock *other = all->locks; other < all->locks + LOCK_ROLES; other++) {
         if (other->is_read && !all->has_begun)
             group_set_timer(g, &other->timer, 0);
-        are_known &= !other->is_read || other->knowledge >= FORBIDDEN;
+        are_known &= !other->is_read || is_known(other);
     }
     all->has_begun = true;
     if (!are_known)

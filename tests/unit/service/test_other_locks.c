@@ -218,6 +218,17 @@ static void a_used_former_lock_refuses_the_group(void **state)
     leads();
 }
 
+static void an_observer_reads_the_former_lock_once_and_warns(void **state)
+{
+    (void)state;
+    put(lease_g, MARK);
+    begins(PROFILE, LEASEHOLD_OBSERVER);
+    says("lock-name=g to stay there");
+    pass(70000);
+    assert_int_equal(lease_g->reads, 1);
+    assert_int_equal(lease_xg->reads, 0);
+}
+
 static void no_lock_is_chosen_while_the_former_one_is_unknown(void **state)
 {
     (void)state;
@@ -295,6 +306,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(camel_is_recognised_without_its_label, prepares, ends),
         cmocka_unit_test_setup_teardown(a_forbidden_lease_gets_one_warning, prepares, ends),
         cmocka_unit_test_setup_teardown(a_used_former_lock_refuses_the_group, prepares, ends),
+        cmocka_unit_test_setup_teardown(an_observer_reads_the_former_lock_once_and_warns, prepares, ends),
         cmocka_unit_test_setup_teardown(no_lock_is_chosen_while_the_former_one_is_unknown, prepares, ends),
         cmocka_unit_test_setup_teardown(a_role_for_only_the_named_lock_is_enough, prepares, ends),
         cmocka_unit_test_setup_teardown(an_earlier_release_that_comes_later_stops_the_work, prepares, ends),
