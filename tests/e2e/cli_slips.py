@@ -23,9 +23,28 @@ class WithServer(World):
         return result.stderr
 
     def test_one_dash_is_refused(self):
-        for word, chooses_lock in (("-lock-name=other", True), ("-namespace", True), ("-lease-duration=30s", False), ("-token=secret", False)):
+        for word, option in (("-lock-name=other", "lock-name"), ("-lockname=other", "lock-name"), ("-lock_name=other", "lock-name"),
+                             ("-lockName=other", "lock-name"), ("-lock=configmap", "lock"), ("-namespace", "namespace"),
+                             ("-lease-duration=30s", "lease-duration"), ("-http=:80", "http"), ("-verbose", "verbose"), ("-token=secret", "token")):
             refused = self.leasehold("run", "g", word, "--", "true")
-            self.assertEqual((refused.returncode, "with two dashes" in refused.stderr, STOP in refused.stderr), (2, True, chooses_lock))
+            self.assertEqual((refused.returncode, refused.stderr.count(f"write --{option}, with two dashes")), (2, 1), refused)
+            self.assertEqual(STOP in refused.stderr, option in ("lock", "lock-name", "namespace"), refused)
+            self.assertNotIn("secret", refused.stderr)
+        self.assertEqual(self.leasehold("status", "-o", "name").stdout, "", "no lock was taken")
+
+    def test_the_option_group_is_refused_with_both_meanings(self):
+        for words in ("--group reports", "--group=reports", "reports --group"):
+            refused = self.leasehold("run", *words.split(), "--", "true")
+            self.assertEqual(refused.returncode, 2)
+            self.assertRegex(refused.stderr, "write the name alone.*write --signal-group")
+
+    def test_a_file_of_settings_can_have_the_key_group(self):
+        file = self.folder / "settings"
+        file.write_text("group = yes\n")
+        self.said(f"run reports --config {file} -- true")
+        file.write_text("group = reports\n")
+        refused = self.leasehold("run", "reports", "--config", file, "--", "true")
+        self.assertEqual((refused.returncode, refused.stderr), (2, "leasehold run: group is 'reports', but must be yes or no\n"))
 
     def test_short_options_and_values_stay_silent(self):
         for line in ("members -lapp=web", "members -llocked=yes", "run -help", "run g --identity -lock -- true", "run g -- true -lock-name=x"):

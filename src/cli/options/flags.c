@@ -90,7 +90,8 @@ static void refuse_name(const struct command *command, const char *word, const c
         nearest_offer(&n, options[i]->name);
 
     if (strcmp(typed, "group") == 0 && strstr(command->usage, "GROUP"))
-        cli_log(command->name, "there is no option --group: write the name alone, as in `%s %s reports`", program_name, command->name);
+        cli_log(command->name, "there is no option --group: write the name alone, as in `%s %s reports`%s", program_name, command->name,
+                command->traits & COMMAND_RUNS_CMD ? "; to signal CMD's process group, write --signal-group" : "");
     else if (n.name)
         cli_log(command->name, "there is no option --%s; did you mean --%s?", typed, n.name);
     else
@@ -257,8 +258,10 @@ static bool complete_flag(struct arguments *a, const struct setting *flag)
     struct configured found;
     if (!find_configured(a, flag->name, &found))
         return false;
-    if (!found.value && other_key(flag->name))
-        found.value = options_other(a->options, other_key(flag->name));
+
+    const char *key = other_key(flag->name);
+    if (!found.value && key && options_other(a->options, key))
+        return set_flag(a, flag, key, options_other(a->options, key));
     return !found.value || set_flag(a, flag, found.name, found.value);
 }
 

@@ -1,5 +1,6 @@
 #include "cli/options/scanner.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -58,6 +59,18 @@ static char *value_in(const char *word)
     return is_short && is_in_word && optarg[0] == '=' ? optarg + 1 : optarg;
 }
 
+/* True if `word` has this name up to its first '=', perhaps spelled as in other programs: lockname, lock_name or lockName. */
+static bool spells(const char *word, const char *name)
+{
+    for (; *name; name++) {
+        if (*name == '-')
+            word += *word == '-' || *word == '_';
+        else if (tolower((unsigned char)*word++) != *name)
+            return false;
+    }
+    return *word == '\0' || *word == '=';
+}
+
 /* If getopt is about to begin a word that has the whole name of a long option behind one dash, returns that option. */
 static const struct setting *look_ahead(struct scanner *s)
 {
@@ -68,9 +81,8 @@ static const struct setting *look_ahead(struct scanner *s)
         return NULL;
 
     s->word = *word;
-    size_t size = strcspn(s->word + 1, "=");
     for (size_t i = 0; i < s->count; i++)
-        if (strlen(s->options[i]->name) == size && strncmp(s->options[i]->name, s->word + 1, size) == 0)
+        if (spells(s->word + 1, s->options[i]->name))
             return s->options[i];
     return NULL;
 }
