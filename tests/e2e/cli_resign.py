@@ -114,6 +114,31 @@ class Resign(World):
             self.assertEqual(self.beside(lock), before, "the offer is taken back, and nothing else")
             self.assertEqual([e().count("started_leading") + e().count("stop_work") for e in events.values() if "started_leading" in e()], [1])
 
+    def test_a_running_pod_that_is_no_candidate_stops_no_worker(self):
+        events = self.stand("lease", "g", "a")[1]
+        wait_for(lambda: self.leader("lease", "g"), "a leader")
+        pods = "/api/v1/namespaces/default/pods"
+        pod = self.request("POST", pods, {"metadata": {"name": "other"}, "spec": {"containers": [{"name": "c", "image": "i"}]}})
+        self.request("PUT", f"{pods}/other/status", {**pod, "status": {"phase": "Running"}})
+
+        def gives_up():
+            result = self.leasehold("transfer", "g", "--to", "other", "--timeout", "8s")
+            self.assertEqual((result.returncode, result.stdout), (1, ""))
+            return "a was not asked to hand over; if the name is right" in result.stderr
+
+        wait_for(gives_up, "the end of the offer")  # on a busy machine, the time can be over earlier
+        self.assertNotIn("stop_work", events())
+
+    @pytest.mark.timed(long_lease=True)
+    def test_a_candidate_without_a_watch_gets_a_retry_period_to_answer(self):
+        self.fault(action="refuse", code=403, verb="watch")
+        self.stand("lease", "g", "a", LONG_FOR_RESIGN)
+        wait_for(lambda: self.leader("lease", "g"), "a leader")
+        events = self.stand("lease", "g", "b", ("--lease-duration", "10m", "--retry-period", "8s"))[1]
+        wait_for(lambda: "new_leader" in events(), "the first read of b")
+        result = self.leasehold("transfer", "g", "--to", "b")
+        self.assertEqual((result.returncode, result.stdout), (0, "b\n"), result.stderr)
+
     @pytest.mark.timed
     def test_a_name_in_kubectls_form_gets_a_hint(self):
         self.three("lease", "g")

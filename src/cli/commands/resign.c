@@ -25,8 +25,7 @@ enum { TERM_IS_OVER = -1 }; /* not an exit code: another term has begun, so star
 #define SOON_NS (5 * NS_PER_MS) /* the pause before the first check for an answer, which takes two round trips */
 /* Another candidate acquires a released lock within a few round trips. If none has after this time, there may be none. */
 #define FREE_NS (500 * NS_PER_MS)
-/* How long to wait for the answer to an offer: a candidate without a watch reads the lock once in a retry period, 2 s. */
-#define OFFER_NS (5 * NS_PER_S)
+#define OFFER_MIN_NS (5 * NS_PER_S)
 #define WITHDRAW_NS (2 * NS_PER_S)
 
 const struct setting resign_flags[FLAGS] = {
@@ -99,9 +98,6 @@ static int read_term(struct client *c, const leasehold_group *g)
     if (!lock_view_read(g, &c->lock))
         return -1;
 
-    /* The buffer has room for names of any length. */
-    c->dialect = dialect_find(leasehold_group_lock(g));
-    request_lock_path(c->dialect, leasehold_group_namespace(g), leasehold_group_lock_name(g), c->path, sizeof c->path);
     if (r->state == LEASEHOLD_RECORD_ABSENT) {
         cli_log(c->command, "there is no lock %s/%s in namespace %s", leasehold_group_lock(g), leasehold_group_lock_name(g),
                 leasehold_group_namespace(g));
@@ -218,10 +214,18 @@ static int read_lock(const struct client *c, int64_t timeout_ns, bool complains,
     return code;
 }
 
-static int complain_of_silence(const struct client *c)
+/* How long a candidate can take to answer an offer. Without a watch, it reads the lock once in its retry period. The lock does not show
+ * that period, but valid settings keep it below the lease duration. */
+static int64_t longest_answer_ns(const struct client *c)
 {
-    cli_log(c->command, "no candidate of %s has answered to the name %s: %s was not asked to hand over", c->group, c->request.to,
-            c->holder);
+    return time_max((int64_t)c->lock.record.lease_duration_ns, OFFER_MIN_NS);
+}
+
+static int complain_of_silence(const struct client *c, int64_t waited_ns)
+{
+    bool was_cut = waited_ns < longest_answer_ns(c);
+    cli_log(c->command, "no candidate of %s has answered to the name %s: %s was not asked to hand over%s", c->group, c->request.to,
+            c->holder, was_cut ? "; if the name is right, and that candidate has no watch, raise --timeout" : "");
     if (strncmp(c->request.to, "pod/", 4) == 0) /* from `kubectl get pods -o name`; it is kept, since an identity may begin like this */
         cli_log(c->command, "give the name of the Pod without 'pod/'");
     return EXIT_FAILED;
@@ -229,8 +233,12 @@ static int complain_of_silence(const struct client *c)
 
 /* Waits for the answer to the offer. Returns EXIT_OK if the named candidate has accepted, TERM_IS_OVER to start again with the next term,
  * or another exit code. */
-static int await_answer(const struct client *c, struct session *s, const leasehold_group *g, const char *id, int64_t until_ns)
+static int await_answer(const struct client *c, struct session *s, const leasehold_group *g, const char *id)
 {
+    int64_t begin_ns = now_ns();
+    int64_t wait_ns = time_min(longest_answer_ns(c), (c->until_ns - begin_ns) / 2); /* the handover needs the other half */
+    int64_t until_ns = begin_ns + wait_ns;
+
     for (int64_t pause_ns = SOON_NS;; pause_ns = pause_ns < POLL_NS ? 2 * pause_ns : POLL_NS) {
         const leasehold_event *e = NULL;
         struct handover h;
@@ -253,7 +261,7 @@ static int await_answer(const struct client *c, struct session *s, const leaseho
         if (result > 0)
             return result;
         if (result == 0 || now_ns() >= until_ns)
-            return complain_of_silence(c);
+            return complain_of_silence(c, wait_ns);
     }
 }
 
@@ -271,8 +279,7 @@ static int offer(const struct client *c, struct session *s, const leasehold_grou
 {
     uint64_t random = 0;
     struct handover before, h;
-    int64_t now = now_ns(), left = c->until_ns - now;
-    int code = read_lock(c, left, true, &before);
+    int code = read_lock(c, c->until_ns - now_ns(), true, &before);
     if (code != EXIT_OK)
         return code;
     if (getrandom(&random, sizeof random, 0) != sizeof random) {
@@ -290,7 +297,7 @@ static int offer(const struct client *c, struct session *s, const leasehold_grou
     snprintf(h.offer.to, sizeof h.offer.to, "%s", c->request.to);
     code = write_request(c, &h);
     if (code == EXIT_OK)
-        code = await_answer(c, s, g, h.offer.id, now + time_min(left / 2, OFFER_NS));
+        code = await_answer(c, s, g, h.offer.id);
     if (code != EXIT_OK)
         withdraw(c, h.offer.id, &before);
     return code;
@@ -318,6 +325,10 @@ static int hand_over(struct client *c, struct session *s, const struct arguments
     leasehold_group *g = NULL;
     if (!session_open_group(s, c->group, LEASEHOLD_OBSERVER, &g))
         return EXIT_USAGE;
+
+    /* The buffer has room for names of any length. */
+    c->dialect = dialect_find(leasehold_group_lock(g));
+    request_lock_path(c->dialect, leasehold_group_namespace(g), leasehold_group_lock_name(g), c->path, sizeof c->path);
     int code = connect_to(c, a);
     if (code == EXIT_OK)
         code = carry_out(c, s, g);
