@@ -18,7 +18,7 @@ from support.server import DevServer, free_port
 LEASES = "/apis/coordination.k8s.io/v1/leases"
 MOUNTS = """mount -t tmpfs tmpfs /run && mkdir -p /run/secrets/kubernetes.io && ln -s "$0/account" /run/secrets/kubernetes.io/serviceaccount &&
 mount --bind "$0/hosts" /etc/hosts && exec "$@" """
-OLDER = {"LEASEHOLD_IN_APPLICATION": "no"}
+PLAIN = {"LEASEHOLD_IN_APPLICATION": "no"}
 
 
 class Application(Workers):
@@ -109,11 +109,11 @@ class Application(Workers):
 
     @pytest.mark.timed(long_lease=True)  # `transfer` waits only briefly for the candidate
     def test_the_size_of_a_plain_renewal(self):
-        self.pod("a", **OLDER)
+        self.pod("a", **PLAIN)
         self.works("a")
         self.shrinks_to(780, "term")
 
-        self.pod("b", **OLDER)
+        self.pod("b", **PLAIN)
         self.transfer("b")
         self.shrinks_to(780, "term")
 
@@ -128,6 +128,16 @@ class Application(Workers):
 
         self.transfer("c")
         self.shrinks_to(1170, "term", "home", "proofs")
+
+    def test_the_credential_plugin_of_the_application_does_not_run(self):
+        ran = self.folder / "ran"
+        plugin = {"apiVersion": "client.authentication.k8s.io/v1", "command": "touch", "args": [str(ran)], "interactiveMode": "Never"}
+        kubeconfig = self.folder / "plugin.kubeconfig"
+        kubeconfig.write_text(json.dumps({"current-context": "x", "contexts": [{"name": "x", "context": {"cluster": "x", "user": "x"}}],
+                                          "clusters": [{"name": "x", "cluster": {"server": f"https://127.0.0.1:{free_port()}"}}],
+                                          "users": [{"name": "x", "user": {"exec": plugin}}]}))
+        self.leads(*self.times, KUBECONFIG=str(kubeconfig))
+        self.assertFalse(ran.exists())
 
     def test_a_kubeconfig_of_an_unreachable_server_delays_nothing(self):
         self.other.close()
