@@ -28,7 +28,7 @@
 #define TITLE "leasehold local lock "
 
 enum {
-    TEXT_MAX = 512, /* older versions read 255 bytes, which have all nonces */
+    TEXT_MAX = 512,
     OPEN_TRIES = 16,
     READER_TRIES = 100, /* one each millisecond, while only `leasehold release` reads the file */
     LOOK_MS = 1000,     /* pause between looks at the file where the kernel reports no changes */

@@ -2,7 +2,7 @@
  * beside the record. Before its request, `transfer` makes an offer to the next leader.
  *
  * A request names the term that is to end, by its fencing token. When that term is over, the request has no meaning any
- * more. So it cannot end a later term, even if an older leader does not remove it. The same is true for an offer.
+ * more. So it cannot end a later term, even before the next leader has removed it. The same is true for an offer.
  *
  *   {"offer": {"token": "7", "id": "9c…", "to": "b"}}                        transfer asks b; the leader works on
  *   {"offer": {"token": "7", "id": "9c…", "to": "b", "accepted": "b_0f"}}    b would lead; "declined": it does not campaign
@@ -11,10 +11,9 @@
  *   {"token": "7", "to": "b", "share": true}                                 b leads less than its share of the groups
  *
  * The record contains the token only after the first renewal. Before that, the version of the object stands for it. It is
- * the token itself, unless the object has changed since the term began. Electors that do not know `exact` compare it.
+ * the token itself, unless the object has changed since the term began.
  *
- * An offer has no token at the top level. So electors that do not know offers do not mistake it for a request. When an
- * offer is written, a request beside it stays. */
+ * When an offer is written, a request beside it stays. */
 #ifndef LEASEHOLD_WIRE_HANDOVER_H
 #define LEASEHOLD_WIRE_HANDOVER_H
 

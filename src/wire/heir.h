@@ -6,7 +6,7 @@
  * `able`: a standby could take over now. `time` is when it was sent, by CLOCK_BOOTTIME and CLOCK_MONOTONIC_RAW of the sender, in
  * nanoseconds. `echo` is the time of the message that it answers. Only the process that has sent a time understands it.
  *
- * `zone`, `standbys` and `withdrawn` are optional, and older versions ignore them. */
+ * `zone`, `standbys` and `withdrawn` are optional. */
 #ifndef LEASEHOLD_WIRE_HEIR_H
 #define LEASEHOLD_WIRE_HEIR_H
 

@@ -5,7 +5,7 @@
  *
  * A forced run leaves these members as they are, and has the same ones in the member "forced".
  *
- * Older versions know only "start" and "nonce". They replace the whole note when they begin a run, so no result outlasts its run. */
+ * A stored note can have only "start" and "nonce". */
 #ifndef LEASEHOLD_WIRE_ONCE_EVERY_H
 #define LEASEHOLD_WIRE_ONCE_EVERY_H
 

@@ -1,5 +1,5 @@
 /* The leader's note that Kubernetes has marked its Pod unready because of its node. It names the term by its fencing token, so it means
- * nothing in a later term, even if an older leader does not remove it.
+ * nothing in a later term, even before the next leader has removed it.
  *
  *   {"token": "7"}                   the kubelet is silent
  *   {"token": "7", "probed": true}   it still probes the Pod */

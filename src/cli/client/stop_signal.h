@@ -1,5 +1,5 @@
 /* How `preflight --live` learns the STOPSIGNAL of the application's image, which the API does not show. The releaser has that image, and
- * the kubelet stops it when `doctor` has ended. The three programs can be of different versions, so these texts must stay. */
+ * the kubelet stops it when `doctor` has ended. The image can have the last release, which uses the same texts. */
 #ifndef LEASEHOLD_CLI_CLIENT_STOP_SIGNAL_H
 #define LEASEHOLD_CLI_CLIENT_STOP_SIGNAL_H
 

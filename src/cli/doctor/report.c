@@ -75,7 +75,7 @@ static json_t *message_json(const char *text)
 static int print_json(const struct doctor_finding *f, const char *group)
 {
     char time[TIME_TEXT_MICRO_SIZE];
-    const char *what = strcmp(f->what, "permissions") == 0 ? "rights" : f->what; /* scripts select this check by its older name */
+    const char *what = strcmp(f->what, "permissions") == 0 ? "rights" : f->what; /* its name in JSON, by which scripts select it */
     time_text_format(now_wall_us(), time);
     return document_print_json(json_pack("{s:s, s:s?, s:s, s:s, s:o, s:o, s:s}", "event", "check", "group", group, "what", what, "result",
                                          doctor_grade_name(f->grade), "finding", message_json(f->finding), "advice",
