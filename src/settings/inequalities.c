@@ -5,12 +5,12 @@
 #include "base/bug.h"
 #include "base/time.h"
 #include "settings/durations.h"
+#include "settings/lease_search.h"
 #include "settings/options.h"
 #include "settings/priority.h"
 #include "wire/dialect.h"
 
 enum { PPM = 1000000 };
-enum { LEASE_STEP_S = 5, LEASE_MAX_S = 86400 }; /* an advised lease is a round number, and no longer one is valid */
 #define TENTH INT64_C(100000000)
 
 /* Writes a duration rounded down to tenths of a second. That is safe for an upper limit: a shorter duration is also allowed. */
@@ -154,12 +154,13 @@ static int read_outlive(const leasehold_options *o, struct election_settings *s,
     return 0;
 }
 
-/* The result can break a rule, and has neither the priority nor the long lease. */
-static struct election_settings unchecked(const leasehold_options *o)
+/* Returns the durations that follow from `lease_ns` and the other settings. They can break a rule, and have neither the priority nor the
+ * long lease. */
+static struct election_settings unchecked_with_lease(const leasehold_options *o, int64_t lease_ns)
 {
     const struct dialect *dialect = options_dialect(o);
     struct election_settings s = election_settings_default();
-    s.lease_duration_ns = options_number(o, SETTING_LEASE_DURATION);
+    s.lease_duration_ns = lease_ns;
     s.renew_deadline_ns = o->values[SETTING_RENEW_DEADLINE].number; /* 0: not set, so durations_complete() chooses it */
     s.renew_interval_ns = options_number(o, SETTING_RENEW_INTERVAL);
     s.retry_period_ns = o->values[SETTING_RETRY_PERIOD].number;
@@ -186,6 +187,11 @@ static struct election_settings unchecked(const leasehold_options *o)
     return s;
 }
 
+static struct election_settings unchecked(const leasehold_options *o)
+{
+    return unchecked_with_lease(o, options_number(o, SETTING_LEASE_DURATION));
+}
+
 /* ---- advice for a long stop timeout ---- */
 
 /* A stop timeout that nearly fills the lease shortens the derived durations, so that these break another rule. */
@@ -200,35 +206,35 @@ static bool stop_timeout_is_too_long(const leasehold_options *o, const struct el
     return problem->error == ELECTION_SETTINGS_NO_TIME_TO_STOP || election_settings_check(&s, NULL) == 0;
 }
 
-/* Returns the shortest longer lease, in seconds, with which the other settings are accepted, and the work survives as long an outage as by
- * default. Returns 0 if there is none, as when peer-lease, outlive or renew-deadline is in the way. */
-static int sufficient_lease_s(const leasehold_options *o)
-{
-    char text[] = "set", ignored[MESSAGE_MAX]; /* only the number of a duration is read */
-    leasehold_options tried = { .values[SETTING_LOCK] = o->values[SETTING_LOCK], .traits.kills_work = o->traits.kills_work };
-    struct election_settings s = unchecked(&tried);
-    int64_t usual_outage_ns = election_settings_outage_ns(&s);
-    int64_t too_short_s = time_max(options_number(o, SETTING_LEASE_DURATION), options_number(o, SETTING_STOP_TIMEOUT)) / NS_PER_S;
+struct outage_goal {
+    const leasehold_options *options;
+    int64_t outage_ns;
+};
 
-    tried = *o;
-    for (int64_t seconds = (too_short_s / LEASE_STEP_S + 1) * LEASE_STEP_S; seconds <= LEASE_MAX_S; seconds += LEASE_STEP_S) {
-        tried.values[SETTING_LEASE_DURATION] = (struct setting_value){ .text = text, .number = seconds * NS_PER_S };
-        s = unchecked(&tried);
-        bool is_accepted = election_settings_check(&s, NULL) == 0 && read_outlive(o, &s, ignored) == 0;
-        if (is_accepted && election_settings_outage_ns(&s) >= usual_outage_ns)
-            return (int)seconds;
-    }
-    return 0;
+static bool survives_outage(const void *user, int64_t lease_ns)
+{
+    const struct outage_goal *goal = user;
+    char ignored[MESSAGE_MAX];
+    struct election_settings s = unchecked_with_lease(goal->options, lease_ns);
+    bool is_accepted = election_settings_check(&s, NULL) == 0 && read_outlive(goal->options, &s, ignored) == 0;
+    return is_accepted && election_settings_outage_ns(&s) >= goal->outage_ns;
 }
 
+/* Names a longer lease with which the other settings are accepted, and the work survives as long an outage as by default. There may be
+ * none, as when peer-lease, outlive or renew-deadline is in the way. */
 static void advise_lease(const leasehold_options *o, char message[MESSAGE_MAX])
 {
-    /* Without peer-lease, a leader assumes that Camel waits for as long as our own lease lasts. */
-    bool may_outlast_camel = options_dialect(o)->shared && !options_number(o, SETTING_PEER_LEASE);
-    int seconds = sufficient_lease_s(o);
-    if (seconds > 0)
-        append_text(message, MESSAGE_MAX, " (lease-duration %ds is enough%s)", seconds,
-                    may_outlast_camel ? ", unless Camel shares the lock" : "");
+    const leasehold_options bare = { .values[SETTING_LOCK] = o->values[SETTING_LOCK], .traits.kills_work = o->traits.kills_work };
+    struct election_settings usual = unchecked(&bare);
+    struct outage_goal goal = { .options = o, .outage_ns = election_settings_outage_ns(&usual) };
+    int64_t too_short_s = time_max(options_number(o, SETTING_LEASE_DURATION), options_number(o, SETTING_STOP_TIMEOUT)) / NS_PER_S;
+
+    struct lease_search search = { .least_s = too_short_s + 1, .steps = LEASE_STEPS_ROUND, .is_enough = survives_outage, .user = &goal };
+    struct lease_advice advice = lease_search_run(o, &search);
+    if (advice.condition)
+        append_text(message, MESSAGE_MAX, " (lease-duration %ds is enough, %s)", advice.seconds, advice.condition);
+    else if (advice.seconds > 0)
+        append_text(message, MESSAGE_MAX, " (lease-duration %ds is enough)", advice.seconds);
 }
 
 /* ---- the whole ---- */

@@ -13,12 +13,12 @@
 #include "base/proc.h"
 #include "base/time.h"
 #include "cli/doctor/doctor.h"
+#include "settings/lease_search.h"
 #include "supervisor/user.h"
 
 _Static_assert((int)DOCTOR_GROUPS_MAX >= (int)ONE_OF_MAX, "doctor examines all groups of --one-of");
 
-enum { WORDS_MAX = 4096 };    /* longer command lines and environments are ignored */
-enum { LEASE_MAX_S = 86400 }; /* no longer lease-duration is valid */
+enum { WORDS_MAX = 4096 }; /* longer command lines and environments are ignored */
 
 /* ---- /proc ---- */
 
@@ -120,13 +120,28 @@ void doctor_run_read(struct doctor_run *run, const char *group)
         take_groups(a, a->operands, 1, group, run);
 }
 
+struct latency_goal {
+    const struct arguments *arguments; /* its options are a copy, in which each try sets the lease */
+    const struct doctor_latency *latency;
+};
+
+static bool fits_latency(const void *user, int64_t lease_ns)
+{
+    const struct latency_goal *goal = user;
+    char ignored[FLAGS_MESSAGE_MAX];
+    struct run_config c = { .options = NULL };
+    bool is_accepted = options_set_duration(goal->arguments->options, SETTING_LEASE_DURATION, lease_ns) == 0 &&
+                       read_config(goal->arguments, &c, ignored) == 0;
+    bool fits = is_accepted && doctor_latency_fits(goal->latency, &c.election);
+    run_config_free(&c);
+    return fits;
+}
+
 void doctor_run_advise(const struct doctor_run *run, const struct doctor_latency *l, char ret[DOCTOR_TEXT_MAX])
 {
     static const enum setting_id defaults[] = { SETTING_RENEW_DEADLINE, SETTING_RENEW_INTERVAL, SETTING_RETRY_PERIOD, SETTING_JITTER };
-    char message[FLAGS_MESSAGE_MAX], removed[DOCTOR_TEXT_MAX / 2] = "";
+    char removed[DOCTOR_TEXT_MAX / 2] = "";
     struct arguments a = run->arguments;
-    /* Without peer-lease, a leader assumes that Camel waits for as long as our own lease lasts. */
-    bool may_outlast_camel = run->config.election.shared_object && !options_number(a.options, SETTING_PEER_LEASE), fits = false;
 
     snprintf(ret, DOCTOR_TEXT_MAX,
              "a longer lease-duration alone does not help: check the server's load, and whether peer-lease or outlive limits the lease");
@@ -136,16 +151,16 @@ void doctor_run_advise(const struct doctor_run *run, const struct doctor_latency
         if (a.options->values[defaults[i]].text && leasehold_options_set(a.options, settings_table[defaults[i]].name, NULL) == 0)
             append_item(removed, sizeof removed, settings_table[defaults[i]].name);
 
-    for (int seconds = (int)(run->config.election.lease_duration_ns / NS_PER_S); !fits && seconds <= LEASE_MAX_S;
-         seconds += 1 + seconds / 16) {
-        struct run_config c = { .options = NULL };
-        bool is_accepted =
-            options_set_duration(a.options, SETTING_LEASE_DURATION, seconds * NS_PER_S) == 0 && read_config(&a, &c, message) == 0;
-        fits = is_accepted && doctor_latency_fits(l, &c.election);
-        if (fits)
-            snprintf(ret, DOCTOR_TEXT_MAX, "%sset lease-duration to %ds%s%s", may_outlast_camel ? "unless Camel shares the lock, " : "",
-                     seconds, removed[0] ? ", and leave out " : "", removed);
-        run_config_free(&c);
+    struct latency_goal goal = { .arguments = &a, .latency = l };
+    struct lease_search search = {
+        .least_s = run->config.election.lease_duration_ns / NS_PER_S, .steps = LEASE_STEPS_GROWING, .is_enough = fits_latency, .user = &goal
+    };
+    struct lease_advice advice = lease_search_run(a.options, &search);
+    if (advice.seconds > 0) {
+        snprintf(ret, DOCTOR_TEXT_MAX, "%s%sset lease-duration to %ds", advice.condition ? advice.condition : "",
+                 advice.condition ? ", " : "", advice.seconds);
+        if (removed[0])
+            append_text(ret, DOCTOR_TEXT_MAX, ", and leave out %s", removed);
     }
     leasehold_options_unref(a.options);
 }
