@@ -1,1 +1,1 @@
-leasehold_module(base append.c ascii.c bug_place.c command_text.c content.c dns.c dump.c environment.c fork_gate.c heap.c hmac.c nearest.c proc.c program.c safe_open.c strerror.c system.c thread.c time_text.c utf8.c DEPENDS Threads::Threads)
+leasehold_module(base append.c ascii.c base64.c bug_place.c command_text.c content.c dns.c dump.c environment.c fork_gate.c heap.c hmac.c nearest.c proc.c program.c safe_open.c strerror.c system.c thread.c time_text.c utf8.c DEPENDS Threads::Threads)

@@ -8,10 +8,6 @@
 #define ASCII_DIGITS "0123456789"
 #define ASCII_LOWER "abcdefghijklmnopqrstuvwxyz"
 #define ASCII_ALPHANUMERIC ASCII_LOWER "ABCDEFGHIJKLMNOPQRSTUVWXYZ" ASCII_DIGITS
-#define ASCII_BASE64 "ABCDEFGHIJKLMNOPQRSTUVWXYZ" ASCII_LOWER ASCII_DIGITS "+/"
-
-/* Returns base64 with padding. The caller frees it. NULL when out of memory. */
-char *ascii_base64(const unsigned char *data, size_t size);
 
 /* Returns the value of a hexadecimal digit, or -1. */
 int ascii_hex_digit(char c);

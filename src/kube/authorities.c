@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/base64.h"
 #include "base/system.h"
 #include "kube/internal.h"
 
@@ -20,7 +21,7 @@ struct bundle {
 static bool is_whole(const char *base64, size_t size)
 {
     struct kube_bytes der;
-    if (kube_base64_decode(base64, size, &der) != 0)
+    if (base64_decode(base64, size, &der.data, &der.size) != 0)
         return false;
 
     size_t stated = 0;

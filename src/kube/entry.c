@@ -5,6 +5,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/base64.h"
 #include "base/dns.h"
 #include "kube/internal.h"
 #include "kube/kubeconfig.h"
@@ -85,7 +86,7 @@ int kube_resolve_path(const struct kube_origin *origin, const char *path, char *
 static int decode_data(const char *data, struct kube_bytes *ret)
 {
     if (strncmp(data, "-----BEGIN ", 11) != 0)
-        return kube_base64_decode(data, strlen(data), ret);
+        return base64_decode(data, strlen(data), &ret->data, &ret->size);
     ret->data = (unsigned char *)strdup(data);
     ret->size = strlen(data);
     return ret->data ? 0 : LEASEHOLD_ERR_MEMORY;

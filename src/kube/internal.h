@@ -13,10 +13,6 @@ int kube_fail_memory(char message[MESSAGE_MAX]);
 /* Arguments for "%.*s": shows at most 120 bytes of a value that comes from a file or the environment. */
 #define KUBE_SHOW(text) 120, (text)
 
-/* base64.c: decodes base64 in the standard alphabet with padding. Ignores white space. Returns 0 and *ret (free it with kube_bytes_free()),
- * LEASEHOLD_ERR_ARGUMENT if the text is not base64, or LEASEHOLD_ERR_MEMORY. */
-int kube_base64_decode(const char *text, size_t size, struct kube_bytes *ret);
-
 /* file.c: reads a regular file of at most `max` bytes. Returns 0 and *ret, or a negative error and the reason, such as "Permission denied"
  * or "it is larger than 1048576 bytes". Rejects a pipe without blocking. */
 enum { KUBE_REASON_MAX = 128 };

@@ -1,8 +1,8 @@
 /* Finds out when an id-token expires, from the token itself. Pure. */
 #include <jansson.h>
-#include <stdlib.h>
 #include <string.h>
 
+#include "base/base64.h"
 #include "kube/internal.h"
 
 /* Returns the second part of a JSON Web Token as a JSON value, or NULL if the token is not valid. That part is base64 with the alphabet for
@@ -12,18 +12,13 @@ static json_t *read_claims(const char *token)
     const char *from = strchr(token, '.'), *end = from ? strchr(from + 1, '.') : NULL;
     if (!end)
         return NULL;
-    size_t size = (size_t)(end - ++from);
-    char *text = malloc(size + 4);
-    if (!text)
+
+    from++;
+    struct kube_bytes bytes;
+    if (base64_decode_url(from, (size_t)(end - from), &bytes.data, &bytes.size) != 0)
         return NULL;
-    for (size_t i = 0; i < size; i++)
-        text[i] = (char)(from[i] == '-' ? '+' : from[i] == '_' ? '/' : from[i]);
-    while (size % 4 != 0)
-        text[size++] = '=';
-    struct kube_bytes bytes = { NULL, 0 };
-    json_t *claims = kube_base64_decode(text, size, &bytes) == 0 ? json_loadb((const char *)bytes.data, bytes.size, 0, NULL) : NULL;
+    json_t *claims = json_loadb((const char *)bytes.data, bytes.size, 0, NULL);
     kube_bytes_free(&bytes);
-    free(text);
     return claims;
 }
 

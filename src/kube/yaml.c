@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/base64.h"
 #include "base/yaml_limits.h"
 #include "kube/internal.h"
 #include "leasehold/errors.h"
@@ -84,7 +85,7 @@ static int check_limits(const char *file, const char *text, size_t size, bool al
 static int decode_binary(const char *file, yaml_node_t *node, char message[MESSAGE_MAX])
 {
     struct kube_bytes bytes;
-    int error = kube_base64_decode((const char *)node->data.scalar.value, node->data.scalar.length, &bytes);
+    int error = base64_decode((const char *)node->data.scalar.value, node->data.scalar.length, &bytes.data, &bytes.size);
     if (error == LEASEHOLD_ERR_MEMORY)
         return kube_fail_memory(message);
     if (error != 0)

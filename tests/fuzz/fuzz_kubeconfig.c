@@ -1,5 +1,6 @@
 /* A kubeconfig: any bytes are read or refused, with one sentence of one line; what is read has a server and a context, and its
  * fields are taken apart without surprises. */
+#include "base/base64.h"
 #include "fuzz.h"
 #include "kube/internal.h"
 #include "kube/kubeconfig.h"
@@ -34,7 +35,7 @@ static void check_proxy(const char *text)
 static void check_data(const char *text)
 {
     struct kube_bytes bytes;
-    int result = text ? kube_base64_decode(text, strlen(text), &bytes) : -1;
+    int result = text ? base64_decode(text, strlen(text), &bytes.data, &bytes.size) : -1;
     MUST(result == 0 || result == LEASEHOLD_ERR_ARGUMENT || !text);
     if (result != 0)
         return;

@@ -1,10 +1,10 @@
 /* Decodes a body as the real server does: it checks types, writes times in one form, and drops selfLink and empty members. Unlike the
  * real server, it keeps unknown members of a Lease's spec, and of kinds that it does not check. */
 #include "base/append.h"
+#include "base/base64.h"
 #include "fake/store/internal.h"
 #include "wire/object.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -216,16 +216,6 @@ static int check_kind(struct decoding *d, const json_t *body)
     return 0;
 }
 
-static bool is_base64(const char *text)
-{
-    size_t length = strlen(text);
-    size_t padding = length >= 1 && text[length - 1] == '=' ? (length >= 2 && text[length - 2] == '=' ? 2 : 1) : 0;
-    for (size_t i = 0; i < length - padding; i++)
-        if (!isalnum((unsigned char)text[i]) && text[i] != '+' && text[i] != '/')
-            return false;
-    return length % 4 == 0;
-}
-
 /* Go's decoder expects bytes as base64, and rejects other text. */
 static int check_binary(struct decoding *d, const json_t *object)
 {
@@ -233,7 +223,7 @@ static int check_binary(struct decoding *d, const json_t *object)
     json_t *value;
     json_object_foreach(json_object_get(object, "binaryData"), key, value)
     {
-        if (is_base64(json_string_value(value)))
+        if (base64_is_valid(json_string_value(value)))
             continue;
         *d->ret_status = store_status_bad_request(
             "ConfigMap in version \"v1\" cannot be handled as a ConfigMap: illegal base64 data in binaryData[%.128s]", key);

@@ -1,5 +1,6 @@
 leasehold_unit_test(base append)
 leasehold_unit_test(base ascii)
+leasehold_unit_test(base base64)
 leasehold_unit_test(base dns)
 leasehold_unit_test(base fork_gate TIMED)
 leasehold_unit_test(base heap)

@@ -1,3 +1,3 @@
-foreach(name authorities base64 certificates changed config credential exec_answer impersonate kubeconfig login overrides proxy token url yaml_json)
+foreach(name authorities certificates changed config credential exec_answer impersonate kubeconfig login overrides proxy token url yaml_json)
   leasehold_unit_test(kube ${name})
 endforeach()
