@@ -5,14 +5,12 @@
 #include <stdatomic.h>
 
 #include "base/clock.h"
+#include "base/openssl.h"
 #include "base/thread.h"
 
 #define NAP_NS (NS_PER_MS / 10)
 #define TURN_MAX_NS (50 * NS_PER_MS)              /* see wait_at_gate() */
 #define YIELD_MAX_NS (FORK_GATE_FORK_WAIT_NS / 2) /* see before_fork() */
-
-/* NULL unless libcurl, or the program, uses OpenSSL. */
-extern void OPENSSL_thread_stop(void) __attribute__((weak, visibility("default")));
 
 /* A thread raises `inside` and then reads `forks`. A fork raises `forks` and then reads `inside`. So at least one sees the other. */
 static atomic_int inside, forks;

@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/openssl.h"
 #include "base/time.h"
 #include "cli/output/log.h"
-#include "cli/client/openssl.h"
 #include "io/now.h"
 #include "kube/exec.h"
 #include "library/connection.h"

@@ -11,9 +11,9 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "base/openssl.h"
 #include "cli/daemon/check.h"
 #include "io/now.h"
-#include "cli/client/openssl.h"
 #include "cli/run/vitals.h"
 #include "kube/config.h"
 
