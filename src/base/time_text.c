@@ -12,6 +12,9 @@ enum { MICRO_DIGITS = 6, NANO_DIGITS = 9 };
 
 /* ---- points in time ---- */
 
+/* libc's calendar cannot replace the next two functions. If TZ names a zone with leap seconds, such as right/UTC, glibc's timegm() and
+ * gmtime_r() count them. Our timestamps would then differ by 27 s from those of other candidates, which is longer than a lease. */
+
 /* Returns the days from 1970-01-01 to a date. All years use the Gregorian calendar, also those before 1582. */
 static int64_t days_of(int64_t year, int64_t month, int64_t day)
 {

@@ -7,6 +7,8 @@
 
 #include "base/base64.h"
 #include "base/dns.h"
+#include "base/time.h"
+#include "base/time_text.h"
 #include "kube/internal.h"
 #include "kube/kubeconfig.h"
 #include "leasehold/errors.h"
@@ -184,17 +186,15 @@ int kube_set_cluster(struct kube_config *c, struct kube_origin *origin, const st
 static int set_id_token(struct kube_config *c, const struct kube_origin *origin, const struct kubeconfig *k)
 {
     int64_t expiry_s = kube_oidc_expiry_s(k->id_token);
-    char when[32] = "";
-    struct tm utc;
-    time_t expiry = (time_t)expiry_s;
     if (!kube_token_good(k->id_token))
         return kube_fail(origin->message, LEASEHOLD_ERR_CONFIG,
                          "%s: id-token of %s is too long for a token, or contains bytes that are not allowed in one", origin->file,
                          origin->owner);
-    if (expiry_s > 0 && expiry_s <= time(NULL) && gmtime_r(&expiry, &utc)) {
-        strftime(when, sizeof when, "%Y-%m-%dT%H:%M:%SZ", &utc);
+    if (expiry_s > 0 && expiry_s <= time(NULL)) {
+        char when[TIME_TEXT_MICRO_SIZE];
+        time_text_format(expiry_s * US_PER_S, when);
         return kube_fail(origin->message, LEASEHOLD_ERR_CONFIG,
-                         "%s: the id-token of %s expired at %s: let kubectl renew it (kubectl version), or log in again", origin->file,
+                         "%s: the id-token of %s expired at %.19sZ: let kubectl renew it (kubectl version), or log in again", origin->file,
                          origin->owner, when);
     }
     c->token = strdup(k->id_token);

@@ -1,6 +1,10 @@
 #include "cmocka_all.h"
 #include "base/time_text.h"
 
+#include <stdlib.h>
+#include <time.h>
+#include <unistd.h>
+
 static void every_form_that_servers_and_clients_emit_is_read(void **state)
 {
     (void)state;
@@ -75,6 +79,49 @@ static void a_time_written_is_read_as_itself(void **state)
     assert_string_equal(text, "9999-12-31T23:59:59.999999Z");
     time_text_format(INT64_C(951782400000000), text);
     assert_string_equal(text, "2000-02-29T00:00:00.000000Z");
+}
+
+/* Makes TZ name a zone like right/UTC, which not every machine has. This one has only the first leap second. See RFC 8536. */
+static void enter_zone_with_leap_second(void)
+{
+    static const char zone[] = "TZif\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0"
+                               "\0\0\0\0\0\0\0\0" /* no indicators */
+                               "\0\0\0\1\0\0\0\0" /* one leap second, no transition */
+                               "\0\0\0\1\0\0\0\4" /* one type of time, whose name has 4 bytes */
+                               "\0\0\0\0\0\0UTC\0"
+                               "\x04\xb2\x58\0\0\0\0\1"; /* from 1972-07-01 on, the correction is 1 s */
+    char path[] = "/tmp/leasehold-zone-XXXXXX";
+    int fd = mkstemp(path);
+    assert_true(fd >= 0);
+    assert_int_equal(write(fd, zone, sizeof zone - 1), sizeof zone - 1);
+    close(fd);
+
+    assert_int_equal(setenv("TZ", path, 1), 0);
+    tzset();
+    unlink(path);
+}
+
+/* This is why the calendar is not libc's. */
+static void leap_seconds_of_the_time_zone_move_no_timestamp(void **state)
+{
+    (void)state;
+    const time_t seconds = 1795403675;
+    enter_zone_with_leap_second();
+#ifdef __GLIBC__
+    struct tm utc;
+    assert_non_null(gmtime_r(&seconds, &utc));
+    assert_int_equal(utc.tm_sec, 34);
+#endif
+
+    char text[TIME_TEXT_MICRO_SIZE];
+    int64_t us = 0;
+    time_text_format(seconds * INT64_C(1000000), text);
+    assert_string_equal(text, "2026-11-23T03:14:35.000000Z");
+    assert_int_equal(time_text_parse(text, &us), 0);
+    assert_int_equal(us, seconds * INT64_C(1000000));
+
+    unsetenv("TZ");
+    tzset();
 }
 
 static void durations_with_units_are_read(void **state)
@@ -185,6 +232,7 @@ int main(void)
         cmocka_unit_test(every_form_that_servers_and_clients_emit_is_read),
         cmocka_unit_test(garbage_is_refused_and_leaves_the_result_alone),
         cmocka_unit_test(a_time_written_is_read_as_itself),
+        cmocka_unit_test(leap_seconds_of_the_time_zone_move_no_timestamp),
         cmocka_unit_test(durations_with_units_are_read),
         cmocka_unit_test(durations_are_written_as_people_do),
         cmocka_unit_test(what_a_number_does_not_hold_is_told),
