@@ -32,7 +32,8 @@ static char *decode(const char *text, size_t size)
     return decoded;
 }
 
-/* Parses "name:password". */
+/* Parses "name:password". People do not always escape a password, so it may contain '@', '#', '?' and spaces. libcurl's curl_url_set()
+ * rejects such a URL, or takes the name for the host. */
 static bool set_user(struct kube_proxy *proxy, const char *text, size_t size)
 {
     const char *colon = memchr(text, ':', size);

@@ -1,3 +1,8 @@
+/* Splits the URL of a server.
+ *
+ * libcurl's curl_url_set() cannot do this, because it repairs a URL and does not report that. If HOST is unset in https://$HOST/k8s, it
+ * takes "k8s" for the host, which would then get the credentials. It also rewrites hosts, so that NO_PROXY would no longer match them. To
+ * notice either, we would have to split the text ourselves anyway. */
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <stdlib.h>

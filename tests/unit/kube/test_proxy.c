@@ -25,6 +25,12 @@ static void good_ones_are_read(void **state)
         { "http://me:pass%20%40word@p:1", "http://p:1", "me", "pass @word", 1 },
         { "http://me@p:1", "http://p:1", "me", "", 1 },
         { "http://a@b:c:d@p:1", "http://p:1", "a@b", "c:d", 1 },
+        /* These are why the parser is not libcurl's. That rejects the first three, and takes me:123 for the proxy in the others. */
+        { "http://me:p@ss@p:1", "http://p:1", "me", "p@ss", 1 },
+        { "http://me:pa#ss@p:1", "http://p:1", "me", "pa#ss", 1 },
+        { "http://me:pa ss@p:1", "http://p:1", "me", "pa ss", 1 },
+        { "http://me:123#ss@p:1", "http://p:1", "me", "123#ss", 1 },
+        { "http://me:123?ss@p:1", "http://p:1", "me", "123?ss", 1 },
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct kube_proxy proxy;

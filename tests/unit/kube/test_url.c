@@ -2,6 +2,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -91,11 +92,44 @@ static void what_is_no_server_is_refused(void **state)
     assert_int_equal(kube_url_parse(longest, &url, &reason), LEASEHOLD_ERR_CONFIG);
 }
 
+/* The next two tests are why the parser is not libcurl's. That accepts each of these, with the host "k8s", the port 443, or no zone. */
+static void a_missing_part_is_not_guessed(void **state)
+{
+    (void)state;
+    static const char *const cases[] = { "https:///k8s/clusters/c-1", "https:/k8s", "https://api.example:/k8s",
+                                         "https://[fe80::1%25eth0]" };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct kube_url url;
+        const char *reason;
+        if (kube_url_parse(cases[i], &url, &reason) != LEASEHOLD_ERR_CONFIG)
+            fail_msg("%s was taken", cases[i]);
+    }
+}
+
+/* Go compares these hosts with NO_PROXY as names. libcurl makes addresses of them, such as 192.168.1.8 of the first. */
+static void a_host_stays_as_it_is_written(void **state)
+{
+    (void)state;
+    static const char *const hosts[] = { "192.168.001.010", "10.1", "1234" };
+    for (size_t i = 0; i < sizeof hosts / sizeof hosts[0]; i++) {
+        char text[64];
+        struct kube_url url;
+        const char *reason;
+        snprintf(text, sizeof text, "https://%s", hosts[i]);
+        assert_int_equal(kube_url_parse(text, &url, &reason), 0);
+        assert_string_equal(url.host, hosts[i]);
+        assert_true(kube_proxy_is_bypassed(hosts[i], url.host, url.port));
+        kube_url_free(&url);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(servers_are_taken_apart),
         cmocka_unit_test(what_is_no_server_is_refused),
+        cmocka_unit_test(a_missing_part_is_not_guessed),
+        cmocka_unit_test(a_host_stays_as_it_is_written),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
