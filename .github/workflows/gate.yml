@@ -14,7 +14,7 @@ jobs:
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
-          fetch-depth: 0 # tests build earlier releases
+          fetch-depth: 0 # tests build the last release
           persist-credentials: false
       - name: Trust the checkout, which another user owns
         run: git config --system --add safe.directory "$PWD"

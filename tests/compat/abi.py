@@ -17,16 +17,17 @@ import subprocess
 import sys
 import tempfile
 
-from world import VERSIONS, Version, versions
+from world import Version, versions
 
 HEADERS = ("leasehold", "errors", "cluster", "testing")
 LIBRARIES = ("libleasehold.so", "libleasehold-testing.so")
 # These say which release it is.
 MAY_CHANGE = re.compile("LEASEHOLD_VERSION_|LEASEHOLD_EXPORT$|LEASEHOLD_.*_?H$")
-# Of these, each old version has its own.
+# Files of the old version.
 SOURCES = ("examples/only_one_works.c", "examples/own_loop.c", "examples/observer.c", "examples/cluster.c", "examples/scoped.cpp",
            "examples/test_my_program.c", "tests/consumer/consumer.c", "tests/consumer/consumer.cpp", "tests/consumer/consumer_testing.c",
            "tests/e2e/library_stamper.c", "tests/e2e/many_writers.c", "tests/e2e/balanced_pod.c", "examples/pausing.c", "examples/service-c/reports.c",
+           "examples/shards.c", "examples/service-c/main.c", "examples/service-cpp/main.cpp",
            "tests/unit/library/test_cpp.cpp", "tests/unit/library/test_cpp_part.cpp", "tests/unit/library/no_exceptions.cpp")
 
 
@@ -121,12 +122,8 @@ def main() -> int:
         sys.exit(f"abi: the old headers have {len(found)} structs and {len(names)} constants, fewer than there were")
     with tempfile.TemporaryDirectory(prefix="leasehold-compat-") as name:
         failures = differences(old, new, pathlib.Path(name))
-    if old.is_at_least([*VERSIONS][-1]):
-        failures += added_to_old_versions(old, new)
-    sources = [source for source in SOURCES if (old.source / source).exists()]
-    if len(sources) < 12:
-        sys.exit(f"abi: the old version has only {len(sources)} of the sources")
-    for example in sources:
+    failures += added_to_old_versions(old, new)
+    for example in SOURCES:
         failures += [f"{example}: {error}" for error in errors_of(compile_c(new, old.source / example, "-fsyntax-only"))]
     for failure in failures:
         print(f"abi: {failure}")

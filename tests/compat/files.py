@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Settings files from which the old version reads another lock than today's: an upgrade, its rollback, and the move to the lock that the file names.
-An old version that reads them as today's does must use the same lock.
+"""The old version and today's read the same lock from a settings file, in an upgrade and in its rollback.
+A group that the old version keeps on its former lock gets no second worker.
 
 Usage: files.py BUILD OLD    BUILD has today's version, OLD is build_old.sh's folder
 """
@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import concurrent.futures
 import json
+import re
 import sys
 
 from world import Started, Version, World, versions, world
@@ -17,8 +18,6 @@ from support.overlap import Stamps, overlap
 from support.process import wait_for
 
 KEY = "quarkus.camel.cluster.kubernetes"
-COLLECTIONS = {"lease": "/apis/coordination.k8s.io/v1/namespaces/default/leases", "configmap": "/api/v1/namespaces/default/configmaps"}
-# After `resign`, the old leader stays away for the retry period. That must outlast a stall of the machine.
 TIMES = ("--lease-duration", "45s", "--renew-deadline", "30s", "--renew-interval", "3s", "--retry-period", "10s")
 # Each file, and the lock that it names.
 FILES = {
@@ -41,16 +40,15 @@ class Group:
         self.file.write_text(text)
         self.candidates: list[Started] = []
 
-    def roll_out(self, version: Version, resigns: bool = False) -> None:
+    def command(self, version: Version, name: str, *options: str) -> list[object]:
+        return run_command(version.leasehold, "g", name, self.w.folder, "--config", self.file, *TIMES, *options,
+                           worker=(self.new.build / "stamper", self.stamps.path))
+
+    def roll_out(self, version: Version, *options: str) -> None:
         """Starts a candidate. When it knows the leader, ends the one before it."""
         number = len(self.candidates)
-        command = run_command(version.leasehold, "g", f"c{number}", self.w.folder, "--config", self.file, *TIMES,
-                              worker=(self.new.build / "stamper", self.stamps.path))
-        self.candidates.append(Started(self.w, f"c{number}", command, stderr=self.w.log))
+        self.candidates.append(Started(self.w, f"c{number}", self.command(version, f"c{number}", *options), stderr=self.w.log))
         self.candidates[-1].sees("new_leader")
-        if resigns:
-            answer = self.w.run(self.new.leasehold, "resign", "g", "--config", self.file)
-            assert answer.stdout == f"c{number}\n", answer
         if number:
             self.candidates[-2].close()
         wait_for(lambda: len(self.stamps.read()) > number, "the next worker")
@@ -63,28 +61,7 @@ class Group:
         return row["lock"], row["name"]
 
 
-def play(old: Version, new: Version, text: str) -> bool:
-    """Returns False if the old version rejects the file."""
-    with world(new) as w:
-        group = Group(w, new, text)
-        if w.run(old.leasehold, "status", "g", "--config", group.file).returncode == 2:
-            return False
-        for version in (old, new, new, old, new):
-            group.roll_out(version)
-            kind, name = group.lock(old, "g")
-            assert group.lock(new, "g") == group.lock(new) == (kind, name) != FILES[text], text
-        group.roll_out(new, resigns=True)
-        assert "to move, stop all candidates" in (w.folder / "log").read_text(), text
-
-        group.candidates[-1].close()
-        w.request("DELETE", f"{COLLECTIONS[kind]}/{name}")
-        group.roll_out(new)
-        assert group.lock(new, "g") == FILES[text], text
-        assert overlap([(first, last) for _, first, last, _ in group.stamps.read()]) == 0.0, text
-    return True
-
-
-def play_named(old: Version, new: Version, text: str) -> bool:
+def play(old: Version, new: Version, text: str) -> None:
     """Both versions read the file in the same way, so a new group uses the lock that it names."""
     with world(new) as w:
         group = Group(w, new, text)
@@ -92,16 +69,34 @@ def play_named(old: Version, new: Version, text: str) -> bool:
             group.roll_out(version)
             assert group.lock(old, "g") == group.lock(new, "g") == FILES[text], text
         assert overlap([(first, last) for _, first, last, _ in group.stamps.read()]) == 0.0, text
-    return True
+
+
+def play_former_lock(old: Version, new: Version) -> None:
+    """The group has run without a file, and then gets one that names the Lease leaders-g. The old version stays on the Lease g.
+    Today's does not campaign, and logs the settings with which it joins the old one."""
+    with world(new) as w:
+        group = Group(w, new, "camel.cluster.kubernetes.lease-resource-type=Lease")
+        assert w.run(old.leasehold, "run", "g", "--", "true").returncode == 0
+        group.roll_out(old)
+        assert group.lock(old, "g") == ("lease", "g"), "the old version is not on its former lock"
+
+        refused = Started(w, "refused", group.command(new, "refused"))
+        wait_for(lambda: re.search(r"lock-name[= ]+g\b(?!-)", refused.text()), lambda: f"the name of the former lock from\n{refused.tell()}")
+        for version in (new, old):
+            group.roll_out(version, "--lock=lease", "--lock-name=g")
+
+        assert not any(event["event"] == "started_leading" for event in refused.events()), refused.tell()
+        assert len(group.stamps.read()) == len(group.candidates), "the refused candidate has started a worker"
+        assert overlap([(first, last) for _, first, last, _ in group.stamps.read()]) == 0.0, "two workers lived at once"
 
 
 def main() -> int:
     old, new = versions(*sys.argv[1:3])
-    scene = play if old.name in ("f2666d0", "b0145bc", "11f9713e") else play_named
     with concurrent.futures.ThreadPoolExecutor(len(FILES)) as pool:
-        played = sum(pool.map(lambda text: scene(old, new, text), FILES))
-    print(f"files: {played} of {len(FILES)} keep their lock; the old version rejects the others")
-    return int(old.name == "11f9713e" and played < len(FILES))
+        list(pool.map(lambda text: play(old, new, text), FILES))
+    play_former_lock(old, new)
+    print(f"files: all {len(FILES)} keep their lock, and a group on its former lock gets no second worker")
+    return 0
 
 
 if __name__ == "__main__":

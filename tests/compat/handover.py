@@ -137,7 +137,7 @@ def replaced(case: Case) -> None:
 
 
 def with_a_slot(case: Case) -> None:
-    """Today's candidate has --slots 1, of which the old version knows nothing: its plain candidate takes the place of slot 0."""
+    """Today's candidate has --slots 1. The old one has no slots, and takes the place of slot 0."""
     case.todays = ("--slots", "1")
     leader, standby = case.pair(LONG)
     time.sleep(1)  # for a second worker to show itself
@@ -266,14 +266,8 @@ def path_of(lock: str) -> str:
     return "/apis/coordination.k8s.io/v1/namespaces/default/leases/g" if lock == "lease" else "/api/v1/namespaces/default/configmaps/leaders"
 
 
-CASES: tuple[Callable[[Case], None], ...] = (frozen_beside_its_worker, frozen_with_its_worker, stopped, resigned, transferred, replaced, with_a_slot,
-                                             ahead)
-# What f2666d0 did not have.
-LATER: tuple[Callable[[Case], None], ...] = (warm, checked, paused, released, slots)
-ALL = (outlived, withdrawn, *CASES, *LATER)
-CASES_OF = {"f2666d0": CASES, "b0145bc": CASES + LATER, "11f9713e": ALL, "fc2f3411": ALL, "cefb0b1e": ALL, "8f64b65a": ALL,
-            "d1e5e548": ALL, "482f944c": ALL, "9f83da8c": ALL, "1325f121": ALL, "e0d8a023": ALL, "885db5da": ALL, "10986b66": ALL,
-            "01799849": ALL, "1bb3b03a": ALL, "3aa85126": ALL, "cfabdb42": ALL}
+CASES: tuple[Callable[[Case], None], ...] = (outlived, withdrawn, frozen_beside_its_worker, frozen_with_its_worker, stopped, resigned, transferred,
+                                             replaced, with_a_slot, ahead, warm, checked, paused, released, slots)
 
 
 def play(name: str, scene: Callable[[Case], None], stamper: pathlib.Path, lock: str, first: Version, second: Version) -> str | None:
@@ -294,7 +288,7 @@ def main() -> int:
     begin = time.monotonic()
     with concurrent.futures.ThreadPoolExecutor(AT_ONCE) as pool:
         plays = []
-        for scene in CASES_OF[old.name]:
+        for scene in CASES:
             for lock in LOCKS if scene not in (paused, outlived, withdrawn, ahead) else ("lease",):  # a ConfigMap does not allow these
                 for first, second in ((old, new), (new, old)):
                     name = f"{scene.__name__}, {lock}, from {first.name} to {second.name}"

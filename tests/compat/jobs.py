@@ -51,18 +51,6 @@ class Job:
         self.w.request("PUT", path, lease)
 
 
-def results(w: World, old: Version, new: Version) -> None:
-    for result, script in (("succeeded", "true"), ("failed", "false"), ("interrupted", "kill $$")):
-        job = Job(w, result)
-        job.does(new, script)
-        job.shows(new, result)
-        job.skips(old)
-        job.next_tick()
-        job.does(old, "true")
-        job.shows(new, "unknown")
-        job.skips(new)
-
-
 def shared_results(w: World, old: Version, new: Version) -> None:
     """Each version reads the results of the other, and repeats only a run that was interrupted."""
     for first, second in ((old, new), (new, old)):
@@ -79,7 +67,7 @@ def forced(w: World, old: Version, new: Version) -> None:
     for _ in range(2):
         job.does(new, "true", "--force")
         job.does(old, "true")
-        job.shows(new, "succeeded" if old.is_at_least("fc2f3411") else "unknown")
+        job.shows(new, "succeeded")
         job.does(new, "true", "--force")
         job.skips(old)
         job.skips(new)
@@ -107,11 +95,8 @@ def crash(w: World, old: Version, new: Version) -> None:
 
 def main() -> None:
     old, new = versions(sys.argv[1], sys.argv[2])
-    if not old.is_at_least("11f9713e"):
-        print("jobs: this version has no --once-every")
-        return
     with world(new) as w:
-        for part in (shared_results if old.is_at_least("fc2f3411") else results, forced, crash):
+        for part in (shared_results, forced, crash):
             part(w, old, new)
     print("jobs: good")
 

@@ -14,7 +14,6 @@ from injected import application, inject, parse, pod_of
 from support.namespace_server import NamespaceServer, kubeconfig_of
 from world import Version, World, versions, world
 
-FIRST_WITH_LIVE_CHECK = "9f83da8c"
 FIRST_STEP, SECOND_STEP = "Next is the first step, without --replicas:", "Next is the second step, with --replicas 3:"
 
 
@@ -71,10 +70,6 @@ def forbid_listing_pods(server: NamespaceServer) -> None:
 
 def main() -> int:
     old, new = versions(*sys.argv[1:3])
-    if not old.is_at_least(FIRST_WITH_LIVE_CHECK):
-        print("live_check: this version has no preflight --live")
-        return 0
-
     with world(new) as w:
         results = {f"{name}, with {version.name}": play(w, old, version, case) for name, case in CASES.items() for version in (old, new)}
     failures = {name: result for name, result in results.items() if result}

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """The manifests of each version's `inject` work with the other version's binary, since a user can change the tool and the image separately.
+A second pass of today's `inject` over old output gives Pods that replace the old ones, and can be rolled back.
 The containers of a Pod run as processes here, with the command lines, variables and permissions that the manifests give them.
 
 Usage: manifests.py BUILD OLD
@@ -22,9 +23,8 @@ from world import Version, World, versions, world
 
 # No lease expires here, so only the sidecar can end the term of a killed leader.
 ALWAYS = ("--replicas=3", "--lease-duration=10m", "--renew-interval=1s", "--healthy-after=200ms")
-CASES = (("Deployment",), ("Deployment", "--outlive=1h"), ("Deployment", "--lock=configmap", "--kubernetes-events"), ("StatefulSet", "--slots=1"))
-NEWER_CASES = (("Deployment", "--label-pod="),)  # older versions of `inject` refuse these, but their images must run them
-FIRST_WITH_PREFLIGHT = "d1e5e548"
+CASES = (("Deployment",), ("Deployment", "--outlive=1h"), ("Deployment", "--lock=configmap", "--kubernetes-events"), ("StatefulSet", "--slots=1"),
+         ("Deployment", "--label-pod="))
 RESOURCES = ("leases", "configmaps", "pods", "events")
 VERBS = ("get", "list", "watch", "create", "update", "patch")
 
@@ -96,28 +96,22 @@ def enforce(w: World, role: Any) -> None:
                 w.server.fault(action="refuse", code=403, resource=resource, verb=verb, user_agent="leasehold/")
 
 
-def play(new: Version, tool: Version, image: Version, kind: str, *options: str) -> None:
-    """A rollout changes only the image. The new Pod proves itself and is killed, and its sidecar lets the old Pod lead again."""
+def play(new: Version, tool: Version, image: Version, converts_again: bool, kind: str, *options: str) -> None:
+    """A rollout changes the image, and with `converts_again` also the manifest. The new Pod proves itself and is killed, and its sidecar lets
+    the old Pod lead again."""
     with world(new) as w:
         text, objects = inject(w, tool.leasehold, application(w, kind, new.build / "stamper", w.folder / "$(POD_NAME).stamps"), *ALWAYS, *options)
-        again = inject(w, new.leasehold, text)[1]
+        again = inject(w, new.leasehold, text)[1] if converts_again else objects
         assert again.keys() == objects.keys(), f"a second pass of today's inject makes {list(again)} of {list(objects)}"
-        upgraded = again[f"{kind}/app"]
-        assert pod_of(upgraded)["containers"][0]["readinessProbe"]["httpGet"]["path"] == "/readyz?worker", "a second pass keeps the old probe"
-        assert pod_of(upgraded)["initContainers"][0]["command"] == ["leasehold"], "a second pass leaves the installer without a command"
-        assert upgraded["spec"]["minReadySeconds"] == 6, upgraded["spec"]
-        assert "affinity" in pod_of(upgraded) and not pod_of(upgraded).get("topologySpreadConstraints"), "a second pass keeps the old constraint"
-        lock = {"name": "leasehold-lock", "emptyDir": {"medium": "Memory", "sizeLimit": "1Mi"}}
-        assert lock in pod_of(upgraded)["volumes"], "a second pass keeps the lock on a disk"
         assert again["Role/app-leasehold"]["rules"] == objects["Role/app-leasehold"]["rules"], "a second pass changes the permissions"
         if "--outlive=1h" in options:  # on an empty Lease, the first worker would wait for a lease duration
             assert w.run(tool.leasehold, "run", "app", "--", "true").returncode == 0
         enforce(w, objects["Role/app-leasehold"])
 
         pods = []
-        for name, version in (("before", tool), ("after", image)):
-            pods.append(Pod(w, pod_of(objects[f"{kind}/app"]), name, version))
-            pods[-1].serves(objects["Service/app"])
+        for name, version, applied in (("before", tool, objects), ("after", image, again)):
+            pods.append(Pod(w, pod_of(applied[f"{kind}/app"]), name, version))
+            pods[-1].serves(applied["Service/app"])
         kill_at_one_blow(pods[1].run.pid)
         wait_for(lambda: len(pods[0].stamps.read()) == 2, "the first Pod to work again")
         pods[0].serves(objects["Service/app"])
@@ -129,29 +123,27 @@ def play(new: Version, tool: Version, image: Version, kind: str, *options: str) 
 
 
 def play_check(new: Version, tool: Version, image: Version) -> None:
-    """The Pod of `preflight` passes, unless CMD is missing. An image that cannot check that must refuse the Pod's command."""
+    """The Pod of `preflight` passes, unless CMD is missing."""
     for program, status in (("true", 0), ("no-such-program", 1)):
         with world(new) as w:
             objects = inject(w, tool.leasehold, application(w, "Deployment", program), *ALWAYS, command="preflight")[1]
             enforce(w, objects["Role/app-leasehold-preflight"])
             found = Pod(w, objects["Pod/app-leasehold-preflight"]["spec"], "check", image).run.wait(60)
-            assert found == (status if image.is_at_least(FIRST_WITH_PREFLIGHT) else 2), f"the check of {program} ends with status {found}"
+            assert found == status, f"the check of {program} ends with status {found}"
 
 
 def main() -> int:
     old, new = versions(*sys.argv[1:3])
-    if not old.is_at_least("fc2f3411"):
-        print("manifests: this version has no inject")
-        return 0
     if not alone():
         sys.exit("manifests: a PID namespace is needed and cannot be made here; run as root")
 
     begin = time.monotonic()
     with concurrent.futures.ThreadPoolExecutor(len(CASES)) as pool:
-        plays = {f"{' '.join(case)}, written by {tool.name}, with the image of {image.name}": pool.submit(play, new, tool, image, *case)
-                 for tool, image, cases in ((old, new, CASES), (new, old, CASES + NEWER_CASES)) for case in cases}
+        plays = {f"{' '.join(case)}, written by {tool.name}, with the image of {image.name}": pool.submit(play, new, tool, image, False, *case)
+                 for tool, image in ((old, new), (new, old)) for case in CASES}
+        plays |= {f"{' '.join(case)}, after a second pass": pool.submit(play, new, old, new, True, *case) for case in CASES}
         plays |= {f"the check, written by {tool.name}, with the image of {image.name}": pool.submit(play_check, new, tool, image)
-                  for tool, image in ((old, new), (new, old)) if tool.is_at_least(FIRST_WITH_PREFLIGHT)}
+                  for tool, image in ((old, new), (new, old))}
     failures = [f"{name}: {future.exception()}" for name, future in plays.items() if future.exception()]
     for failure in failures:
         print(f"manifests: {failure}")

@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
 """Programs that use the Python package, the Go module or the Rust crate of the old version run with today's, and their names are still there.
-So do the wrappers around the C library that the first versions offered for copying.
 
-Usage: packages.py BUILD OLD [Python|Go|Rust|Python-wrapper|Go-wrapper ...]
+Usage: packages.py BUILD OLD [Python|Go|Rust ...]
 """
 from __future__ import annotations
 
@@ -71,8 +70,7 @@ def output_of(words: Sequence[object], folder: pathlib.Path, **environment: str)
 
 
 class Packages:
-    """The programs of the old version are copied to a folder of their own, so that they find today's packages. All old versions use this
-    folder, one after the other, so that today's packages are compiled only once."""
+    """The programs of the old version are copied to a folder of their own, so that they find today's packages."""
 
     def __init__(self, old: Version, new: Version) -> None:
         self.old, self.new, self.folder = old, new, old.build.parents[1] / "packages"
@@ -110,28 +108,15 @@ class Packages:
         assert not missing, "; ".join(missing)
         self.leads("env", f"PYTHONPATH={self.new.source}/bindings/python/src", sys.executable, self.old.source / "tests/e2e/packages/candidate.py")
 
-    def python_wrapper(self) -> None:
-        self.leads(sys.executable, self.old.source / "examples/python/leasehold_example.py")
-
-    def go_environment(self) -> dict[str, str]:
-        return {**self.environment, "CGO_ENABLED": "1", "GOPROXY": "off", "GOTOOLCHAIN": "local", "GOWORK": "off", "GOFLAGS": "-mod=mod",
-                "GOCACHE": str(self.new.build / "go-cache")}
-
-    def go_wrapper(self) -> None:
-        program = self.folder / "go-wrapper"
-        output_of(["go", "build", "-buildvcs=false", "-o", program, "."], self.old.source / "examples/go", **self.go_environment(),
-                  CGO_CFLAGS=f"-I{ROOT}/include", CGO_LDFLAGS=f"-L{self.new.libraries}")
-        self.leads(program)
-
     def go(self) -> None:
-        environment = self.go_environment()
+        environment = {**self.environment, "CGO_ENABLED": "1", "GOPROXY": "off", "GOTOOLCHAIN": "local", "GOWORK": "off", "GOFLAGS": "-mod=mod",
+                       "GOCACHE": str(self.new.build / "go-cache")}
         before, now = (output_of(["go", "doc", "-all"], version.source / "bindings/go", **environment) for version in (self.old, self.new))
         missing = [line for line in re.findall(r"^(?:func|type|\t[A-Z]\w*) .*", before, re.M) if line not in now.split("\n")]
         assert not missing, f"gone: {'; '.join(missing)}"
         program = self.folder / "go"
         program.mkdir(exist_ok=True)
-        source = "candidate.go" if self.old.name == "b0145bc" else "candidate/main.go"
-        (program / "main.go").write_text((self.old.source / "tests/e2e/packages" / source).read_text())
+        (program / "main.go").write_text((self.old.source / "tests/e2e/packages/candidate/main.go").read_text())
         (program / "go.mod").write_text("module candidate\n\ngo 1.21\n\nrequire leasehold.dev/leasehold v0.0.0\n\n"
                                         f"replace leasehold.dev/leasehold => {ROOT}/bindings/go\n")
         output_of(["go", "build", "-buildvcs=false", "-o", "candidate", "."], program, **environment)
@@ -154,11 +139,7 @@ def main() -> int:
     begin, failed = time.monotonic(), 0
     p = Packages(old, new)
     go, cargo = shutil.which("go"), find_cargo()
-    parts: dict[str, tuple[Callable[[], None], str | None]] = {}
-    if old.is_at_least("b0145bc"):
-        parts |= {"Python": (p.python, sys.executable), "Go": (p.go, go), "Rust": (p.rust, cargo)}
-    if not old.is_at_least("11f9713e"):
-        parts |= {"Python-wrapper": (p.python_wrapper, sys.executable), "Go-wrapper": (p.go_wrapper, go)}
+    parts: dict[str, tuple[Callable[[], None], str | None]] = {"Python": (p.python, sys.executable), "Go": (p.go, go), "Rust": (p.rust, cargo)}
     with concurrent.futures.ThreadPoolExecutor(3) as pool:
         running = {name: pool.submit(check) for name, (check, tool) in parts.items() if tool and name in (sys.argv[3:] or parts)}
         for name, future in running.items():
@@ -168,7 +149,7 @@ def main() -> int:
                 print(f"packages: {name}: {error}")
     for name, (_, tool) in parts.items():
         if not tool:
-            failed += not skips.may_skip(f"compat/packages.py: {name} of {old.name}", "its compiler is not installed")
+            failed += not skips.may_skip(f"compat/packages.py: {name}", "its compiler is not installed")
     if not failed:
         print(f"packages: programs in {', '.join(running)} of the old version run with the new one ({time.monotonic() - begin:.0f} s)")
     return 1 if failed or not running else 0

@@ -26,7 +26,7 @@ from world import PATIENCE_S, RECORD, Version, versions, world
 HERE = pathlib.Path(__file__).resolve().parent
 TEST_PATIENCE_S = 300.0  # for a whole program of tests
 SHORT = {"LEASEHOLD_LEASE_DURATION": "4s", "LEASEHOLD_RENEW_DEADLINE": "2500ms", "LEASEHOLD_RETRY_PERIOD": "500ms"}
-# Of the next two tables, each old version has its own part. Beside a server: GROUP and the seconds that they run for.
+# The next two tables name files of the old version. Beside a server: GROUP and the seconds that they run for.
 EXAMPLES = {"only_one_works.c": ("demo1", "3"), "own_loop.c": ("demo2", "3"), "cluster.c": ("demo3", "3"), "scoped.cpp": ("demo4", "3"), "observer.c": ("demo5", "1"),
             "pausing.c": ("demo6", "3")}
 # With a server of their own, in memory.
@@ -35,7 +35,6 @@ DOUBLES = {"test_my_program": ("examples/test_my_program.c",), "test_testing": (
            "test_cpp": ("tests/unit/library/test_cpp.cpp", "tests/unit/library/test_cpp_part.cpp"),
            "test_signals": ("tests/unit/library/test_signals.c", "tests/unit/library/stage_double.c")}
 CONTRACT = "tests/unit/library/contract"
-LAST_WITHOUT_CONTRACT = "e0d8a023"
 # Settings that no command offers.
 FOR_PROGRAMS = {"confirm-stop": "no", "extended-events": "yes", "leader-address": "yes", "statistics": "yes", "balance": "even", "exec-plugins": "yes"}
 
@@ -103,9 +102,7 @@ class Programs:
         assert not changed and len(before) == len(now), "; ".join(changed)
 
     def examples(self) -> None:
-        sources = {name: self.old.source / "examples" / name for name in EXAMPLES}
-        made = {name: self.make(source.stem, "leasehold", source) for name, source in sources.items() if source.exists()}
-        assert len(made) >= 5, f"the old version has only {', '.join(made)}"
+        made = {name: self.make(pathlib.Path(name).stem, "leasehold", self.old.source / "examples" / name) for name in EXAMPLES}
         with world(self.new) as w:
             linked = {"LD_LIBRARY_PATH": str(self.new.libraries), **SHORT}
             running = {name: w.spawn(program, *EXAMPLES[name], environment=linked) for name, program in made.items()}
@@ -133,10 +130,8 @@ def main() -> int:
     with tempfile.TemporaryDirectory(prefix="leasehold-compat-") as name:
         p = Programs(old, new, pathlib.Path(name))
         parts: dict[str, Callable[[], None]] = {"linking": p.is_linked_to_the_new_one, "settings": p.settings, "examples": p.examples,
-                                                "stampers": p.stampers}
-        parts.update({double: functools.partial(p.test_double, double) for double, sources in DOUBLES.items() if (old.source / sources[0]).exists()})
-        if old.is_at_least(LAST_WITHOUT_CONTRACT) and old.name != LAST_WITHOUT_CONTRACT:
-            parts["contract"] = p.contract
+                                                "stampers": p.stampers, "contract": p.contract}
+        parts.update({double: functools.partial(p.test_double, double) for double in DOUBLES})
         with concurrent.futures.ThreadPoolExecutor(4) as pool:
             for part, future in {part: pool.submit(check) for part, check in parts.items()}.items():
                 error = future.exception()

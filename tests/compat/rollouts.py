@@ -75,10 +75,6 @@ def play(new: Version, before: Version, after: Version) -> None:
 
 def main() -> int:
     old, new = versions(*sys.argv[1:3])
-    if not old.is_at_least("fc2f3411"):
-        print("rollouts: this version has no --revision")
-        return 0
-
     begin = time.monotonic()
     with concurrent.futures.ThreadPoolExecutor(2) as pool:
         plays = {f"from {before.name} to {after.name}": pool.submit(play, new, before, after) for before, after in ((old, new), (new, old))}

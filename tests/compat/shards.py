@@ -62,9 +62,6 @@ class Service:
 
 def main() -> None:
     old, new = versions(sys.argv[1], sys.argv[2])
-    if not old.is_at_least("d1e5e548"):
-        print("shards: compared only with d1e5e548 and later versions")
-        return
     with world(new) as w:
         built = w.run("cc", "-I", old.source / "include", ROOT / "tests/e2e/balanced_pod.c", "-o", w.folder / "pod",
                       "-L", old.libraries, "-lleasehold")

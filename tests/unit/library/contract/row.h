@@ -4,7 +4,7 @@
  * The rows of this folder hold for both libraries. Those of real/ hold only for libleasehold, and those of double/ only for
  * libleasehold-testing.
  *
- * `make compat` runs the table of a release with all later libraries. So include only public headers, and assert only what must stay:
+ * `make compat` runs the table of the last release with the new libraries. So include only public headers, and assert only what must stay:
  * their promises, and that a NULL or closed handle causes no crash. */
 #ifndef TESTS_CONTRACT_ROW_H
 #define TESTS_CONTRACT_ROW_H

@@ -5,7 +5,7 @@
     tests/python tests/unit/library/contract/run.py $programs/contract_real --server build/release/leasehold
     tests/python tests/unit/library/contract/run.py $programs/contract_double --only leasehold_group_open
 
-tests/compat/programs.py starts this file of each release with the same arguments.
+tests/compat/programs.py starts this file of the last release with the same arguments.
 """
 from __future__ import annotations
 
