@@ -7,7 +7,9 @@ import tempfile
 import unittest
 
 from abi import HEADERS, LIBRARIES, differences
-from shapes import Tree, lost, shape
+from breaks import judge, upgrade_steps
+from shapes import Tree, lost, settled, shape, unrecorded
+from surface import defaults_in
 from world import Version
 
 HEADER = """#include <stddef.h>
@@ -30,6 +32,28 @@ int leasehold_get(struct leasehold_hidden *h, struct leasehold_x *x) { return h-
 int leasehold_put(struct leasehold_hidden *h, int value) { return h->value = value; }
 """
 RECORD: dict[str, Tree] = {"exit codes": {"status": 3}, "json": {"holder": ["string"], "reason": []}, "options": {"run": {"--once": ""}}}
+CHANGELOG = """# Changes
+## 0.2.10
+- A change.
+### Upgrade from 0.2.9
+- Test for
+  status 4.
+### Fixes
+- A fix.
+## 0.2.1
+### Upgrade from 0.2.0
+- An old step.
+"""
+HELP = """Options, with their defaults in brackets:
+  -n, --namespace NAME        namespace [from the context]
+      --lease-duration DURATION
+                              whole seconds [15s;
+                              with --lock configmap: 20s]
+      --run-as USER[:GROUP]
+      --once                  exit
+  -o, --output FORMAT         text or json
+                              [text]
+"""
 
 
 class Abi(unittest.TestCase):
@@ -100,3 +124,47 @@ class Surface(unittest.TestCase):
     def test_the_shape_of_an_object(self) -> None:
         self.assertEqual(shape({"a": None, "b": [{"c": True, "d": 1.5}], "e": []}),
                          {"a": [], "b": ["array"], "b[]": ["object"], "b[].c": ["boolean"], "b[].d": ["number"], "e": ["array"]})
+
+    def test_a_new_option_or_command_is_unrecorded(self) -> None:
+        self.assertEqual(unrecorded(RECORD, {"options": {"run": {}}}), [])
+        self.assertEqual(unrecorded(RECORD, {"options": {"run": {"--once": "", "--twice": ""}, "walk": {}}}), ["options / run / --twice", "options / walk"])
+
+    def test_the_defaults_of_a_help(self) -> None:
+        self.assertEqual(defaults_in(HELP), {"--lease-duration": "15s", "--output": "text"})
+
+    def test_settling_applies_only_the_breaks(self) -> None:
+        now: Tree = {"exit codes": {"status": 4}, "json": {"holder": [], "reason": [], "more": []}, "options": {"run": {}}}
+        self.assertEqual(settled(RECORD, now), {"exit codes": {"status": 4}, "json": RECORD["json"], "options": {"run": {}}})
+
+
+class Breaks(unittest.TestCase):
+    FINDING, STEP = "exit codes / status: was 3, is 4 now", "Test for status 4."
+
+    def judged(self, status: int, breaks: dict[str, str]) -> list[str]:
+        return judge(lost(RECORD, {**RECORD, "exit codes": {"status": status}}), breaks, upgrade_steps(CHANGELOG, "0.2.10"))
+
+    def test_a_listed_break_with_its_step_is_good(self) -> None:
+        self.assertEqual(self.judged(4, {self.FINDING: self.STEP}), [])
+
+    def test_a_break_that_is_not_listed(self) -> None:
+        self.assertEqual(self.judged(4, {}), [self.FINDING])
+
+    def test_a_listed_break_that_is_not_broken(self) -> None:
+        said, = self.judged(3, {self.FINDING: self.STEP})
+        self.assertIn("this version does not have it", said)
+
+    def test_a_line_allows_only_the_value_that_it_names(self) -> None:
+        self.assertIn("exit codes / status: was 3, is 5 now", self.judged(5, {self.FINDING: self.STEP}))
+
+    def test_a_step_that_is_not_among_those_of_this_version(self) -> None:
+        for step in ("Do something else.", "An old step.", "A change.", "A fix.", "", " "):
+            said, = self.judged(4, {self.FINDING: step})
+            self.assertIn("CHANGELOG.md", said)
+
+    def test_the_steps_of_each_version(self) -> None:
+        self.assertEqual([upgrade_steps(CHANGELOG, version) for version in ("0.2.1", "0.2.11")], ["- An old step.", ""])
+
+    def test_a_star_stands_for_one_name(self) -> None:
+        others = ["options / run / --other: is gone", "options / a / b / --once: is gone"]
+        findings = ["options / run / --once: is gone", "options / doctor / --once: is gone", *others]
+        self.assertEqual(judge(findings, {"options / * / --once: is gone": self.STEP}, self.STEP), others)

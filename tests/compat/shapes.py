@@ -1,4 +1,4 @@
-"""Trees of names: what an old version offered, and which of it is missing now.
+"""Trees of names: what the last release offered, and which of it is missing now.
 
 Not here: where the names come from (surface.py, features.py, packages.py).
 """
@@ -16,7 +16,7 @@ def lost(recorded: Tree, now: Tree, path: str = "") -> list[str]:
         if not isinstance(now, dict):
             return [f"{path}: is {now!r} now"]
         return [line for key, value in recorded.items()
-                for line in (lost(value, now[key], f"{path} / {key}".lstrip(" /")) if key in now else [f"{path} / {key}: is gone"])]
+                for line in (lost(value, now[key], f"{path} / {key}".lstrip(" /")) if key in now else [f"{path} / {key}: is gone".lstrip(" /")])]
     if isinstance(recorded, list) and isinstance(now, list):
         return [] if not recorded or set(now) <= set(recorded) else [f"{path}: was {' or '.join(recorded)}, is {' or '.join(now)} now"]
     return [] if recorded == now else [f"{path}: was {recorded!r}, is {now!r} now"]
@@ -30,6 +30,21 @@ def extend(recorded: dict[str, Tree], more: dict[str, Tree]) -> None:
             recorded[key] = value
         elif isinstance(before, dict) and isinstance(value, dict):
             extend(before, value)
+
+
+def unrecorded(recorded: Tree, now: Tree, path: str = "") -> list[str]:
+    """The paths that only `now` has."""
+    if not isinstance(recorded, dict) or not isinstance(now, dict):
+        return []
+    paths = {key: f"{path} / {key}".lstrip(" /") for key in now}
+    return [line for key, value in now.items() for line in (unrecorded(recorded[key], value, paths[key]) if key in recorded else [paths[key]])]
+
+
+def settled(recorded: Tree, now: Tree) -> Tree:
+    """The record without the names that are gone, and with today's value for each one that has changed."""
+    if isinstance(recorded, dict) and isinstance(now, dict):
+        return {key: settled(value, now[key]) for key, value in recorded.items() if key in now}
+    return now if lost(recorded, now) else recorded
 
 
 def shape(value: Any, path: str = "") -> dict[str, Tree]:

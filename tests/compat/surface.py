@@ -1,12 +1,15 @@
 #!/usr/bin/env python3
-"""What scripts, probes and dashboards rely on is still there. surface.json has what any release has offered: commands, their options, exit codes, the
-fields of JSON, the paths of HTTP with their answers, the metrics, and what CMD finds in its environment. More may be added.
+"""What scripts, probes and dashboards rely on is still there. surface.json has what the last release offers, and each newer option: commands,
+their options and defaults, exit codes, the fields of JSON, the paths of HTTP with their answers, the metrics, and what CMD finds in its
+environment. Each difference from it must be one of its "intended breaks" (breaks.py), and each option of --help must be in it.
 
 Usage: surface.py BUILD              compare the version in BUILD with surface.json
-       surface.py BUILD --record     add what the version in BUILD offers to surface.json, at a release
+       surface.py BUILD --record     add what the version in BUILD offers to surface.json, after a new option and at a release
+       surface.py BUILD --settle     after a release: apply the intended breaks to the record, and empty their list
 """
 from __future__ import annotations
 
+import argparse
 import concurrent.futures
 import json
 import pathlib
@@ -17,11 +20,13 @@ import sys
 import time
 from typing import Any
 
+import breaks
 import features
 from routes import GET, get, metrics
-from shapes import Tree, extend, lost, merge, shape
+from shapes import Tree, extend, lost, merge, settled, shape, unrecorded
 from support.process import wait_for
 from support.server import free_ports
+from support.version import VERSION
 from world import RECORD, ROOT, Version, World, world
 
 # No lease expires here. After `resign`, the old leader stays away for the retry period.
@@ -31,22 +36,40 @@ SAMPLES = {"DURATION": "17s", "FACTOR": "1.3", "PERCENT": "2%", "KEY=VALUE,...":
            "FILE|fd:N": "events", "SIGNAL": "TERM", "KIND": "configmap", "all|ready": "ready", "FORMAT": "json", "URL": "https://127.0.0.1:1",
            "CONDITION": "leader", "N": "7", "MIB": "7", "N|PLACE=N,...": "7", "stop|pause": "pause"}
 ODD_ONE = "--no-such-option"
+# Forms that no --help shows. The first abbreviation is unique, the second fits --warm and --warm-announces.
+SPELLINGS = ("run --lease-dur=17s", "run --war", "inject --live={}", "run -lock-name=x")
+OPTIONS, DEFAULTS, BREAKS = "commands and options", "defaults", "intended breaks"
 
 
 # ---- the command line ----
 
-def commands_of(binary: pathlib.Path) -> dict[str, Tree]:
-    """{command: {option: a value that it takes; "" where it takes none}}, as --help has them."""
+def help_of(binary: pathlib.Path) -> dict[str, str]:
+    """{command: its --help; "" where it has no options}"""
     def text(*words: str) -> str:
         return subprocess.run([binary, *words], capture_output=True, text=True, check=True).stdout
+    commands = re.findall(r"^  ([\w-]+) ", text("help"), re.M)
+    return {command: "" if command in ("version", "help", "completion") else text(command, "--help") for command in commands}
+
+
+def defaults_in(text: str) -> dict[str, Tree]:
+    """{option: its default} of one --help. Only a default of one word counts, alone or before a semicolon: the wording of the others may change."""
     result: dict[str, Tree] = {}
-    for command in re.findall(r"^  ([\w-]+) ", text("help"), re.M):
+    for option, description in re.findall(r"^ {2,6}(?:-\w, )?(--[a-z][a-z-]+)(.*(?:\n {7,}.*)*)", text, re.M):
+        default = re.search(r"\s\[([^\s;\]]+)(?:;[^\]]*)?\]$", description)
+        if default:
+            result[option] = default[1]
+    return result
+
+
+def commands_of(binary: pathlib.Path) -> dict[str, Tree]:
+    """{command: {option: a value that it takes; "" where it takes none}}, as --help has them."""
+    result: dict[str, Tree] = {}
+    for command, text in help_of(binary).items():
         options: dict[str, Tree] = {}
-        if command not in ("version", "help", "completion"):
-            for short, long, value in re.findall(r"^ {2,6}(?:(-\w), )?(--[a-z][a-z-]+)(?:\[=\S+\]| (\S+))?\s", text(command, "--help"), re.M):
-                takes = bool(value) and (value.isupper() or value in SAMPLES or bool(re.search("[|:,=]", value)))
-                sample = SAMPLES.get(value, "leader" if long == "--for" else "x") if takes else ""
-                options |= {name: sample for name in (short, long) if name and name not in ("-h", "--help")}
+        for short, long, value in re.findall(r"^ {2,6}(?:(-\w), )?(--[a-z][a-z-]+)(?:\[=\S+\]| (\S+))?\s", text, re.M):
+            takes = bool(value) and (value.isupper() or value in SAMPLES or bool(re.search("[|:,=]", value)))
+            sample = SAMPLES.get(value, "leader" if long == "--for" else "x") if takes else ""
+            options |= {name: sample for name in (short, long) if name and name not in ("-h", "--help")}
         result[command] = options
     return result
 
@@ -69,6 +92,11 @@ def commands_taken(binary: pathlib.Path, recorded: dict[str, Any]) -> dict[str, 
             items = [item for item in items if ODD_ONE in refused_for(binary, command, [item])]
         result[command] = dict(items)
     return result
+
+
+def spellings(binary: pathlib.Path) -> dict[str, Tree]:
+    return {words: "accepted" if ODD_ONE in refused_for(binary, words.split()[0], [(word, "") for word in words.split()[1:]]) else "rejected"
+            for words in SPELLINGS}
 
 
 # ---- what it does beside a server ----
@@ -209,7 +237,9 @@ def observe(binary: pathlib.Path, recorded: Any) -> dict[str, Tree]:
                    "settings of the environment": w.run(binary, "status", "x", "-o", "name", environment={"LEASEHOLD_LOCK_NAME": "g"})}
         pod = w.request("GET", "/api/v1/namespaces/default/pods/a")
         result: dict[str, Tree] = {
-            "commands and options": commands_taken(binary, recorded["commands and options"]) if recorded else commands_of(binary),
+            OPTIONS: commands_taken(binary, recorded[OPTIONS]) if recorded else commands_of(binary),
+            DEFAULTS: {command: defaults for command, text in help_of(binary).items() if (defaults := defaults_in(text))},
+            "spellings": spellings(binary),
             "exit codes": exit_codes(w, binary),
             "http": scene.http(),
             "metrics": metrics(get(f"http://127.0.0.1:{scene.ports['a']}/metrics")[2]),
@@ -223,17 +253,35 @@ def observe(binary: pathlib.Path, recorded: Any) -> dict[str, Tree]:
         return {**result, "reasons of Events": dict(sorted(reasons.items()))}
 
 
+def save(recorded: Any, intended: dict[str, str]) -> None:
+    RECORD.write_text(json.dumps({BREAKS: intended, **recorded}, indent=1, ensure_ascii=False) + "\n")
+
+
 def main() -> int:
-    binary = pathlib.Path(sys.argv[1]).resolve() / "leasehold"
+    parser = argparse.ArgumentParser()
+    parser.add_argument("build", type=pathlib.Path)
+    parser.add_argument("--record", action="store_true")
+    parser.add_argument("--settle", action="store_true")
+    options = parser.parse_args()
+    binary = options.build.resolve() / "leasehold"
     begin, recorded = time.monotonic(), json.loads(RECORD.read_text())
-    if "--record" in sys.argv[2:]:
+    intended = recorded.pop(BREAKS)
+
+    if options.record:
         extend(recorded, observe(binary, None))
-        RECORD.write_text(json.dumps(recorded, indent=1, ensure_ascii=False) + "\n")
-    lines = lost(recorded, observe(binary, recorded))
+        save(recorded, intended)
+
+    now = observe(binary, recorded)
+    lines = breaks.judge(lost(recorded, now), intended, breaks.upgrade_steps((ROOT / "CHANGELOG.md").read_text(), VERSION))
+    lines += [f"{path}: is in --help, but not in {RECORD.name}: run `tests/python tests/compat/surface.py {options.build} --record`"
+              for path in unrecorded(recorded, {OPTIONS: commands_of(binary), DEFAULTS: now[DEFAULTS]})]
+    if options.settle and not lines:
+        save(settled(recorded, now), {})
+
     for line in lines:
         print(f"surface: {line}")
     if not lines:
-        print(f"surface: everything in {RECORD.name} is there ({time.monotonic() - begin:.0f} s)")
+        print(f"surface: everything in {RECORD.name} is there, apart from {len(intended)} intended breaks ({time.monotonic() - begin:.0f} s)")
     return 1 if lines else 0
 
 
