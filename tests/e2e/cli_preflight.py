@@ -81,11 +81,9 @@ def test_the_pod_keeps_what_decides_whether_it_can_run() -> None:
 
 @pytest.mark.parametrize("is_converted", [False, True])
 def test_the_installer_starts_no_entrypoint(is_converted: bool) -> None:
-    """Also if the input is the output of 0.1.12, whose installer has only args."""
     lines = r" +command:\n +- leasehold\n +env:\n +- name: PATH\n +value: /:/usr/local/bin:/usr/bin:/bin\n"
-    earlier, count = re.subn(lines, "", call("inject", manifests()).stdout)
-    assert count == 1
-    assert re.search(lines, printed("preflight", earlier if is_converted else manifests())["Pod"])
+    text = call("inject", manifests()).stdout if is_converted else manifests()
+    assert re.search(lines, printed("preflight", text)["Pod"])
 
 
 def test_the_role_has_the_rules_of_the_conversion() -> None:

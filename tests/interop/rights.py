@@ -19,7 +19,7 @@ RESOURCES = {"lease": ("coordination.k8s.io", "leases"), "configmap": ("", "conf
 PODS = f"/api/v1/namespaces/{NAMESPACE}/pods"
 POLICY = REPOSITORY / "deploy/own-pod-policy.yaml"
 LABELS_POLICY = REPOSITORY / "deploy/labels-only-policy.yaml"
-EARLIER_POLICY = REPOSITORY / "tests/interop/own-pod-policy-fc2f3411.yaml"
+NO_REPAIR_POLICY = REPOSITORY / "tests/interop/own-pod-policy-without-repair.yaml"
 
 
 class Bare(Program):
@@ -260,15 +260,15 @@ class OwnPod(PodUsers):
         wait_for(lambda: not self.is_labelled(a), "the first label to go", 30)
         self.assertNotIn("denies", second.text())
 
-    def test_the_policy_of_an_earlier_release(self):
-        a, b = self.install("earlier", EARLIER_POLICY.read_text())
-        second = self.lose_leader("earlier", a, b)
+    def test_a_policy_that_denies_the_repair(self):
+        a, b = self.install("unrepaired", NO_REPAIR_POLICY.read_text())
+        second = self.lose_leader("unrepaired", a, b)
         second.says("deploy/own-pod-policy.yaml")
-        self.wait_renewals("earlier")
+        self.wait_renewals("unrepaired")
         self.assertEqual((second.text().count("denies"), self.is_labelled(a), self.is_labelled(b)), (1, True, True))
 
     def test_a_missing_label_is_no_denial(self):
-        a, b = self.install("missing", EARLIER_POLICY.read_text())
+        a, b = self.install("missing", NO_REPAIR_POLICY.read_text())
         second = self.lose_leader("missing", a, b, keeps_label=False)
         self.wait_renewals("missing")
         self.assertNotIn("denies", second.text())
@@ -345,16 +345,12 @@ class Injected(PodUsers):
         self.assertEqual([patch for patch in changes if self.allows(pod, pod, patch, self.LABELS_DENIAL)], [])
         self.assertTrue(self.allows(ADMIN, pod, self.IMAGE))
 
-    def test_labels_only_allows_the_writes_of_each_release(self):
+    def test_labels_only_allows_each_write_of_a_candidate(self):
         a, b = "writes-a", "writes-b"
         self.enforce_both(a, b)
         for key, value in (("leasehold.dev/leader", "true"), ("role", "leader")):
             label, unlabel = relabel(**{key: value}), relabel(**{key: None})
-            writes = [label, unlabel,  # all but 11f9713e
-                      self.cost("1"), self.cost(None),  # since fc2f3411
-                      {"metadata": label["metadata"] | self.cost("1")["metadata"]},  # 11f9713e
-                      {"metadata": unlabel["metadata"] | self.cost(None)["metadata"]},
-                      {}]  # since cefb0b1e
+            writes = [label, unlabel, self.cost("1"), self.cost(None), {}]
             # A standby, a leader, and a Pod whose template has values of its own.
             for had, cost in ((None, None), (value, "1"), ("other", "100")):
                 world.server.request("PATCH", f"{PODS}/{a}", {"metadata": {"labels": {key: had}, "annotations": {self.COST: cost}}})
@@ -362,7 +358,7 @@ class Injected(PodUsers):
 
             world.server.request("PATCH", f"{PODS}/{b}", label)
             path = "/metadata/labels/" + key.replace("/", "~1")
-            removal = [{"op": "test", "path": path, "value": value}, {"op": "remove", "path": path}]  # since cefb0b1e
+            removal = [{"op": "test", "path": path, "value": value}, {"op": "remove", "path": path}]
             self.assertEqual(self.json_patch(a, b, removal), 200)
 
     def json_patch(self, user, pod, patch):

@@ -233,7 +233,7 @@ def test_the_switch_to_no_label(app, way):
 
 
 def test_services_without_the_annotation_pass_and_keep_their_label(app):
-    """Older versions of inject do not write it."""
+    """As in a Service that was converted by hand."""
     app.apply(app.original)
     for options in (), ("--replicas=3",):
         app.apply(re.sub(r"  annotations:\n    leasehold.dev/rollout: .*\n", "", app.inject(app.original, *options)))

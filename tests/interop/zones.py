@@ -136,13 +136,13 @@ GOOD_NODES = {PREFERRED: [{"weight": 100, "preference": {"matchExpressions": [{"
 
 
 def with_our_term(server):
-    """As earlier versions wrote it."""
+    """Output of inject, to which the user has added preferred nodes."""
     deployment = injected(server, "wide")
     deployment["spec"]["template"]["spec"]["affinity"]["nodeAffinity"] = GOOD_NODES
     return text_of(deployment)
 
 
-@pytest.mark.parametrize("source", ["original", "earlier output"])
+@pytest.mark.parametrize("source", ["original", "edited output"])
 def test_rollouts_stay_on_the_preferred_nodes(server, source):
     app = App(server)
     if source == "original":

@@ -50,7 +50,7 @@ def hardened_with_kill(place: Place) -> None:
 
 
 def hardened_without_kill(place: Place) -> None:
-    """As in manifests that are written by hand, or by an earlier version."""
+    """As in manifests that are written by hand."""
     objects = injected(place)
     container_of(next(one for one in objects if one["kind"] == "Deployment"))["securityContext"]["capabilities"]["add"] = ["SETUID", "SETGID"]
     fail_over(place, objects, has_kill=False)

@@ -22,7 +22,7 @@ struct version {
     int ready_ms, stop_ms;   /* of its worker */
     int load_ms;             /* with --warm */
     int lasts_ms;            /* with EXITS and OTHER_EXITS: for how long the process is ready */
-    bool is_ready_by_worker; /* /readyz?worker and minReadySeconds. Otherwise /readyz, as fc2f3411 has written it */
+    bool is_ready_by_worker; /* /readyz?worker and minReadySeconds. Otherwise /readyz, as in a manifest written by hand */
     int replicas;            /* of the ReplicaSet */
 };
 

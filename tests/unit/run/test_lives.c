@@ -52,7 +52,7 @@ struct strike {
 static struct life {
     struct cluster cluster;
     struct promises promises;
-    int old_manifests_in_4;
+    int plain_readyz_in_4;
     bool may_strike;
     struct strike strikes[FAULTS_AT_ONCE];
 } life;
@@ -215,7 +215,7 @@ static struct version *new_version(enum flaw flaw)
     v->stop_ms = below(STOP_MAX_MS);
     v->load_ms = k->is_warm ? below(LOAD_MAX_MS) : 0;
     v->lasts_ms = below(k->healthy_after_ms - 2 * CLUSTER_STEP_MS);
-    v->is_ready_by_worker = k->replicas > 1 && below(4) >= life.old_manifests_in_4;
+    v->is_ready_by_worker = k->replicas > 1 && below(4) >= life.plain_readyz_in_4;
     return v;
 }
 
@@ -286,7 +286,7 @@ static void choose_settings(void)
     k->healthy_after_ms = healthy_after_ms[below(4)];
     k->is_warm = k->stage.seed >= WARM_SEEDS && k->stage.seed < FLAKY_SEEDS;
     k->announces = k->is_warm && !one_in(4);
-    life.old_manifests_in_4 = below(3) * below(3);
+    life.plain_readyz_in_4 = below(3) * below(3);
 
     int skew_ms = skews_ms[below(5)];
     for (int i = 0; i < NODES; i++)

@@ -213,6 +213,22 @@ static void test_which_writes_have_our_note(void **state)
     assert_int_equal(once_every_write(&t, ELECTION_RELEASE, &ours, &none)->scheduled.result, ONCE_EVERY_INTERRUPTED);
 }
 
+/* A stored note can lack the result. Then only the release shows that the job has ended. */
+static void test_a_run_without_a_result_is_repeated_only_if_it_was_not_released(void **state)
+{
+    (void)state;
+    const struct once_every_note stored = { .scheduled = { .start_us = START_US - 5, .nonce = 1, .result = ONCE_EVERY_UNKNOWN } };
+    const struct record held = { .kind = RECORD_HELD, .renew_us = 1, .mark.nonce = 1 }, released = { .kind = RECORD_EMPTIED };
+    struct once_every t = { .own = { .start_us = START_US, .nonce = 2, .result = ONCE_EVERY_RUNNING },
+                            .interval_us = HOUR_US,
+                            .reruns = true };
+
+    once_every_see(&t, &stored, &held, START_US);
+    assert_int_equal(t.end, ONCE_EVERY_OPEN);
+    once_every_see(&t, &stored, &released, START_US);
+    assert_int_equal(t.end, ONCE_EVERY_TAKEN);
+}
+
 /* ---- with --rerun and --outlive 1h ---- */
 
 enum { UNLIMITED_S = 3692 }; /* the long lease of --outlive 1h */
@@ -305,7 +321,7 @@ static void test_the_job_is_dead_before_its_shorter_lease_expires(void **state)
     end();
 }
 
-/* Its leader has an older version, or another interval. */
+/* Its leader has another interval. */
 static void test_a_longer_lease_is_waited_for(void **state)
 {
     (void)state;
@@ -346,6 +362,7 @@ int main(void)
         cmocka_unit_test(test_the_holder_may_be_dead),
         cmocka_unit_test(test_a_success_is_recorded_right_after_an_outage),
         cmocka_unit_test(test_which_writes_have_our_note),
+        cmocka_unit_test(test_a_run_without_a_result_is_repeated_only_if_it_was_not_released),
         cmocka_unit_test(test_the_next_start_waits_for_at_most_half_the_interval),
         cmocka_unit_test(test_the_job_is_dead_before_its_shorter_lease_expires),
         cmocka_unit_test(test_a_longer_lease_is_waited_for),

@@ -45,7 +45,7 @@ static struct world {
     unsigned seed;
     uint64_t random;
     int now, interval, machines, storm_until, calm_from;
-    bool reruns, is_uneven, has_old; /* has_old: machine 0 has the version 11f9713e */
+    bool reruns, is_uneven;
     int clock[MACHINES], cut_until[MACHINES];
     int version;
     struct record record;
@@ -72,11 +72,6 @@ static int below(int limit)
 static bool strikes(int one_in)
 {
     return w.now < w.storm_until && below(one_in) == 0;
-}
-
-static bool is_old(const struct start *s)
-{
-    return w.has_old && s->machine == 0 && s->tick != FORCED;
 }
 
 static const struct start *start_of(const struct once_every_run *run)
@@ -113,7 +108,6 @@ static void plan(unsigned seed)
     w.machines = 1 + below(MACHINES);
     w.reruns = below(2);
     w.is_uneven = below(4) == 0;
-    w.has_old = w.machines > 1 && below(3) == 0;
     w.storm_until = STORMY_TICKS * w.interval;
     w.calm_from = w.storm_until + OUTAGE_MAX + 2 * LEASE + 3 * w.interval;
     int spread = w.interval / 16 + 1;
@@ -125,8 +119,7 @@ static void plan(unsigned seed)
         w.ticks[tick].at = at;
         for (int m = 0; m < w.machines; m++)
             add_start(tick, m, at + below(spread));
-        /* The old version skips its tick while a forced run holds the lock, and repeats one that has died. */
-        if (!w.has_old && below(4) == 0)
+        if (below(4) == 0)
             add_start(FORCED, 0, at + below(w.interval));
         bool is_short = w.is_uneven && at < w.storm_until && below(3) == 0;
         at += is_short ? w.interval * 2 / 5 : w.interval; /* as from minute 50 to minute 0, with a step of 25 */
@@ -137,8 +130,7 @@ static void plan(unsigned seed)
 
 static void write_lock(struct start *s, enum election_purpose purpose)
 {
-    const struct once_every_note old = { .scheduled = { .start_us = s->t.own.start_us, .nonce = s->t.own.nonce } };
-    const struct once_every_note *note = is_old(s) ? &old : once_every_write(&s->t, purpose, &w.note, &w.record);
+    const struct once_every_note *note = once_every_write(&s->t, purpose, &w.note, &w.record);
     if (purpose != ELECTION_RENEW) {
         const struct dialect *d = dialect_find(w.seed % 2 ? "lease" : "configmap");
         json_t *object = json_object();
@@ -152,31 +144,17 @@ static void write_lock(struct start *s, enum election_purpose purpose)
     s->renewed_at = w.now;
 }
 
-static void see_as_old(struct once_every *t)
-{
-    int64_t since_us = t->own.start_us - w.note.scheduled.start_us;
-    bool is_held = w.record.kind == RECORD_HELD;
-    if (t->reruns && is_held && llabs(since_us) < t->interval_us / 2)
-        return;
-    if (since_us < t->interval_us / 2 || (is_held && t->renew_us))
-        t->end = ONCE_EVERY_TAKEN;
-    if (is_held)
-        t->renew_us = w.record.renew_us;
-}
-
 static void skip_job(struct start *s)
 {
     const struct once_every *t = &s->t;
     s->state = GONE;
-    if (is_old(s))
-        return;
     ends[t->end]++;
     if (t->end != ONCE_EVERY_TAKEN)
         report(s->tick);
     else
         must(start_of(&t->reason)->tick == s->tick || start_of(&t->reason)->runs_tick == s->tick, s->tick,
              "a silent skip for another tick's run");
-    if (t->end == ONCE_EVERY_TAKEN && !is_old(start_of(&t->reason)) && w.record.kind != RECORD_HELD)
+    if (t->end == ONCE_EVERY_TAKEN && w.record.kind != RECORD_HELD)
         must(start_of(&t->reason)->t.own.result == ONCE_EVERY_SUCCEEDED, s->tick, "a silent skip after a run without success");
     if (t->end == ONCE_EVERY_UNSUCCESSFUL && w.reruns && !t->is_late)
         must(start_of(&t->reason)->t.own.result == ONCE_EVERY_FAILED, s->tick, "--rerun does not repeat a run that was cut off");
@@ -209,13 +187,10 @@ static void wait_for_lock(struct start *s, bool is_connected)
     if (is_connected && s->seen_version != w.version) {
         s->seen_version = w.version;
         s->free_at = w.now + (w.record.kind == RECORD_HELD ? LEASE : 0);
-        if (is_old(s))
-            see_as_old(&s->t);
-        else
-            once_every_see(&s->t, &w.note, &w.record, (EPOCH + w.now + w.clock[s->machine]) * US);
+        once_every_see(&s->t, &w.note, &w.record, (EPOCH + w.now + w.clock[s->machine]) * US);
     }
     if (w.now * NS >= s->t.wake_ns)
-        once_every_wake(&s->t, s->seen_version < 0 || is_old(s) ? 0 : (s->free_at + DEADLINE) * NS);
+        once_every_wake(&s->t, s->seen_version < 0 ? 0 : (s->free_at + DEADLINE) * NS);
 
     if (s->t.end != ONCE_EVERY_OPEN)
         skip_job(s);
@@ -225,7 +200,7 @@ static void wait_for_lock(struct start *s, bool is_connected)
 
 static void end_job(struct start *s, enum once_every_result result)
 {
-    bool keeps_trying = once_every_is_complete(result) && !is_old(s);
+    bool keeps_trying = once_every_is_complete(result);
     s->t.own.result = result;
     s->state = RELEASING;
     s->until = w.now + (keeps_trying ? (int)(once_every_record_limit_ns(&s->t, LEASE * NS) / NS) : USUAL_RELEASE);
@@ -248,7 +223,7 @@ static void work(struct start *s, bool is_connected)
 static void release(struct start *s, bool is_connected)
 {
     bool outlasts_lease = w.cut_until[s->machine] >= s->renewed_at + LEASE;
-    if (!is_connected && s->tick != FORCED && (outlasts_lease || is_old(s)))
+    if (!is_connected && s->tick != FORCED && outlasts_lease)
         w.ticks[s->runs_tick].may_repeat = true;
     if (is_connected && w.record.mark.nonce == s->t.own.nonce)
         write_lock(s, ELECTION_RELEASE);
@@ -306,7 +281,7 @@ static void judge(void)
 {
     for (int tick = 0; tick < w.once_every_count; tick++) {
         const struct scheduled *k = &w.ticks[tick];
-        bool has_run = k->completed || k->merged, can_report = k->crashed < w.machines && !w.has_old;
+        bool has_run = k->completed || k->merged, can_report = k->crashed < w.machines;
         must(has_run || k->reported || !can_report, tick, "the job has not run, and no machine reports why");
         if (k->at >= w.calm_from)
             must(k->begun == 1 && k->completed == 1 && !k->reported, tick,

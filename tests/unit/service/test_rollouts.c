@@ -303,7 +303,7 @@ static void a_proven_pod_is_ready_while_its_worker_starts(void **state)
     assert_false(rollout_serves(&r, 3 * NS_PER_S));
 }
 
-/* An earlier release drops the times of the note, and its release has a new acquireTime. */
+/* A stored note can lack the times, and the release beside it can have a new acquireTime. */
 static void a_proof_without_a_time_does_not_count(void **state)
 {
     struct rollout r = { .settings = { .revision = "new", .created_us = 100000000 } };

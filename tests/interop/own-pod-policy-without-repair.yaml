@@ -1,4 +1,4 @@
-# deploy/own-pod-policy.yaml as fc2f3411 has it. It denies every change of another Pod.
+# A stricter deploy/own-pod-policy.yaml. It denies every change of another Pod, so a new leader cannot remove the former leader's label.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
