@@ -9,7 +9,7 @@ static bool holds(const struct once_every_run *run, const struct record *record)
     return run->start_us && record->kind == RECORD_HELD && record->mark.nonce == run->nonce;
 }
 
-/* A run that has died cannot correct its note, and an older version shows its end only by the release. */
+/* A run that has died cannot correct its note, and a stored note without a result shows the end only by the release. */
 static struct once_every_run with_present_result(const struct once_every_run *noted, const struct record *record)
 {
     struct once_every_run run = *noted;
