@@ -7,7 +7,7 @@
 #define PREFLIGHT_LABEL "leasehold.dev/preflight" /* of all these objects */
 /* Of the Pod: names the container that runs the check. */
 #define PREFLIGHT_CONTAINER_ANNOTATION "kubectl.kubernetes.io/default-container"
-/* The name by which the Pod calls `doctor`. It then judges as is right for that Pod. */
+/* The name by which the Pod calls `doctor`. Under this name, `doctor` allows for the differences from the application's Pods. */
 #define PREFLIGHT_COMMAND "__preflight"
 /* The mount paths, separated by colons, at which the application has files and the Pod has none. */
 #define PREFLIGHT_FOLDERS_VARIABLE "_LEASEHOLD_MISSING_FOLDERS"

@@ -2,8 +2,8 @@
 #include "base/words.h"
 #include "inject/internal.h"
 
-/* An older image ignores the variable, but would reject the option. A --stop-timeout in its place would have to fit a lease that we cannot
- * see, such as one from envFrom. */
+/* A variable, so that the user can override it in the input. A --stop-timeout in its place would have to fit a lease that we cannot see,
+ * such as one from envFrom. */
 #define DATA_VARIABLE "LEASEHOLD_POD_HAS_DATA"
 #define OWN_VARIABLE "leasehold.dev/own-pod-has-data" /* in a later pass, the user's `yes` looks exactly like ours */
 

@@ -87,7 +87,7 @@ def test_a_second_pass_changes_only_what_is_given():
     assert inject("--replicas=3", text=first) == inject("--replicas=3", "--warm", "--lease-duration=30s")
     assert inject("--warm=no", "--image=new", text=first) == inject("--lease-duration=30s", "--image=new")
     announcing = inject("--warm-announces", text=first)
-    assert "--warm-announces" not in announcing  # an older image would reject it
+    assert "--warm-announces" not in announcing
     assert inject("--warm-announces=no", text=announcing) == first
     assert "different locks" in refusal("--lock-name=other", text=first)
     assert "Service" in refusal("--label-pod=c=d", text=inject("--label-pod=a=b"))
@@ -133,7 +133,7 @@ STRANDED = 'name: LEASEHOLD_UNREADY_IF_STRANDED value: "yes"'
 @pytest.mark.parametrize("step", [(), ("--replicas=1",), ("--replicas=3",)])
 def test_only_a_deployment_without_warm_reports_a_stranded_leader(step):
     assert flat(inject(*step)).count(STRANDED) == 1
-    assert "--unready-if-stranded" not in inject(*step)  # an older image would reject it
+    assert "--unready-if-stranded" not in inject(*step)
     assert "STRANDED" not in inject(*step, "--warm")
     assert "STRANDED" not in inject(*step, text=APP.replace("kind: Deployment", "kind: StatefulSet"))
 

@@ -32,7 +32,7 @@ def test_an_exec_probe_is_a_variable(kind):
     assert variable not in replaced
 
 
-def test_a_second_pass_moves_the_probe_of_an_earlier_version():
+def test_a_second_pass_moves_a_probe_from_the_command_line():
     option = "--liveness-probe=" + json.dumps(probe("own"))
     output = inject(text=deployment(command=["/.leasehold/bin/leasehold", "run", "app", option, "--", "work", "--liveness-probe=its"]))
     assert "LEASEHOLD_LIVENESS_PROBE" in output

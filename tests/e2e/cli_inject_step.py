@@ -182,14 +182,14 @@ def test_a_second_pass_follows_the_applications_limit_of_storage():
     assert added(inject([unlimited.replace("example.com/other: 1", "ephemeral-storage: 1Gi")])) == both("64Mi")
 
 
-def test_a_new_request_of_storage_in_earlier_output_is_named():
+def test_a_new_request_of_storage_in_a_second_pass_is_named():
     def warnings(objects, *options):
         done = call(objects, *options)
         assert done.returncode == 0, done.stderr
         return done.stderr.count("now request 64Mi of ephemeral-storage")
 
     unlimited = inject([workload(resources={"limits": {"example.com/other": 1}})])
-    earlier = unlimited.replace("example.com/other: 1", "ephemeral-storage: 1Gi")  # as from 0.1.2
+    earlier = unlimited.replace("example.com/other: 1", "ephemeral-storage: 1Gi")  # the user adds a limit
     assert warnings([earlier]) == 1
     assert warnings([earlier, limit_range(namespace="other", min=storage("100Mi"))]) == 1
     assert warnings([earlier], "--helper-resources=cpu=10m") == 1

@@ -136,7 +136,7 @@ GOOD_NODES = {PREFERRED: [{"weight": 100, "preference": {"matchExpressions": [{"
 
 
 def with_our_term(server):
-    """Output of inject, to which the user has added preferred nodes."""
+    """The user has added preferred nodes to the output."""
     deployment = injected(server, "wide")
     deployment["spec"]["template"]["spec"]["affinity"]["nodeAffinity"] = GOOD_NODES
     return text_of(deployment)

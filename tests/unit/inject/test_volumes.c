@@ -160,7 +160,7 @@ static void each_pass_follows_the_volumes(void **state)
 {
     (void)state;
     EXPECT("yes", .container = MOUNT);
-    assert_string_equal(after_edit("env", json_array()), "yes");
+    assert_string_equal(after_edit("env", json_array()), "yes"); /* the user has removed the variable */
     assert_string_equal(after_edit("volumeMounts", no_mount()), ABSENT);
     assert_string_equal(after_edit("env", env_with("yes")), ABSENT);
     assert_string_equal(after_edit("volumeMounts", one_mount()), "yes");
