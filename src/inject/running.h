@@ -26,8 +26,8 @@ bool running_is_wrapped(json_t *object);
 bool running_has_plain_container(json_t *object, const char *name);
 bool running_has_releaser(json_t *object);
 bool running_outlives(json_t *object);
-/* Returns the value of the variable for the setting in-application, or "". */
-const char *running_in_application(json_t *object);
+/* Returns the item with this name in the env of the wrapped container, or NULL. */
+json_t *running_variable(json_t *object, const char *name);
 
 /* True if the workload has a label or an annotation with this key. */
 bool running_has_mark(json_t *workload, const char *key);

@@ -130,6 +130,27 @@ def test_another_lock_is_refused(here):
     assert "--lock-name=old" in command_of(step(here, [WEB], GOAL, "--lock-name=old")[0])
 
 
+def test_another_in_application_is_refused(here):
+    outside = workload(container={"env": [{"name": "LEASEHOLD_IN_APPLICATION", "value": "no"}]})
+    here.run_converted(outside, GOAL)
+    assert "the setting in-application of web would change from 'no' to 'yes'" in refusal(here, [WEB], GOAL)
+    assert without_uids(step(here, [outside], GOAL)[0]) == here.offline([outside], GOAL)
+
+    done = here.live("inject", [WEB], "--in-application=no")
+    assert (done.returncode, done.stdout) == (2, "")
+
+
+def test_a_second_pass_does_not_add_in_application(here):
+    converted = of_kind("Deployment", here.offline([WEB], GOAL))
+    pod = converted["spec"]["template"]["spec"]
+    for container in pod["containers"] + pod["initContainers"]:
+        container["env"] = [one for one in container["env"] if one["name"] != "LEASEHOLD_IN_APPLICATION"]
+    here.run(converted)
+    assert "LEASEHOLD_IN_APPLICATION" not in str(here.offline([converted]))
+    assert "LEASEHOLD_IN_APPLICATION" not in str(step(here, [converted])[0])
+    assert "would change from 'no' to 'yes'" in refusal(here, [WEB])
+
+
 def test_a_pod_without_the_lock_beside_rolling_updates_is_refused(here):
     here.run_converted(WEB, GOAL)
     here.server.add(pod_of(WEB, "web-abc-old"))

@@ -3,9 +3,12 @@
 #include <string.h>
 
 #include "base/append.h"
+#include "inject/inject.h"
 #include "inject/running.h"
 #include "inject/tree.h"
 #include "settings/locks.h"
+
+/* ---- the name of the lock ---- */
 
 /* Returns NULL if `run` would reject the words. */
 static leasehold_options *read_settings(json_t *words)
@@ -68,4 +71,57 @@ const char *lock_describe(json_t *object, char ret[MESSAGE_MAX])
         append_item(ret, MESSAGE_MAX, json_object_iter_key(at));
     json_decref(locks);
     return ret;
+}
+
+/* ---- the setting in-application ---- */
+
+/* Returns the last value of the option in the words of `run`, or NULL. Like `run`, it accepts an abbreviation. */
+static const char *in_application_option(json_t *words)
+{
+    const char *value = NULL;
+    TREE_EACH (word, words) {
+        const char *text = tree_text(word, "");
+        size_t size = strcspn(text, "=");
+        if (size >= strlen("--in-") && strncmp(text, "--in-application", size) == 0)
+            value = text[size] ? text + size + 1 : "yes";
+    }
+    return value;
+}
+
+/* Appends a text like "configMapKeyRef settings mode". It omits the fields for which the server adds a default. */
+static void describe_source(json_t *value_from, char ret[MESSAGE_MAX])
+{
+    static const char *const fields[] = { "name", "volumeName", "path", "key", "fieldPath" };
+    const char *kind;
+    json_t *source;
+    json_object_foreach(value_from, kind, source)
+    {
+        append_text(ret, MESSAGE_MAX, "%s", kind);
+        for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
+            if (tree_get(source, fields[i]))
+                append_text(ret, MESSAGE_MAX, " %s", tree_text(source, fields[i]));
+    }
+}
+
+const char *lock_describe_in_application(json_t *object, char ret[MESSAGE_MAX])
+{
+    const struct setting *setting = &settings_table[SETTING_IN_APPLICATION];
+    json_t *words = running_arguments(object), *variable = running_variable(object, INJECT_APPLICATION_VARIABLE);
+    const char *option = in_application_option(words), *value = option ? option : tree_text(variable, "value");
+
+    ret[0] = '\0';
+    if (value[0])
+        append_text(ret, MESSAGE_MAX, "%s", setting_spelling(setting, value));
+    else if (tree_get(variable, "valueFrom"))
+        describe_source(tree_get(variable, "valueFrom"), ret);
+    else
+        append_text(ret, MESSAGE_MAX, "no");
+    json_decref(words);
+    return ret;
+}
+
+bool lock_has_same_in_application(json_t *one, json_t *other)
+{
+    char ours[MESSAGE_MAX], theirs[MESSAGE_MAX];
+    return strcmp(lock_describe_in_application(one, ours), lock_describe_in_application(other, theirs)) == 0;
 }

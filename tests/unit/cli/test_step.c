@@ -14,8 +14,9 @@
 #include "inject/tree.h"
 
 #define PLAIN "containers: [{name: app, image: app, command: [work]}]"
-#define HOME "env: [{name: LEASEHOLD_IN_APPLICATION, value: 'yes'}]"
-#define RUNS(words) "containers: [{name: app, image: app, " HOME ", command: [/.leasehold/bin/leasehold, run, " words ", --, work]}]"
+#define IN_APPLICATION "env: [{name: LEASEHOLD_IN_APPLICATION, value: 'yes'}]"
+#define RUNS(words)                                                                                                                        \
+    "containers: [{name: app, image: app, " IN_APPLICATION ", command: [/.leasehold/bin/leasehold, run, " words ", --, work]}]"
 #define LOCKED RUNS("app")
 #define BY_LABEL "selector: {matchLabels: {app: app}}"
 #define RECREATE "strategy: {type: Recreate}, "
@@ -147,7 +148,7 @@ static void the_second_step_needs_proof(void **state)
     EXPECT(SECOND, .replicas = 3, .workload = first, .pods = POD(LOCKED) "," POD_OF(OURS, PLAIN, "Failed"));
     EXPECT(SECOND, .replicas = 3, .workload = first, .pods = POD_OF("{kind: ReplicaSet, name: other-h}", PLAIN, "Running"));
     EXPECT(SECOND, .replicas = 3, .workload = first,
-           .pods = POD("containers: [{command: [vault-env], args: [/.leasehold/bin/leasehold, run, app, --, work]}]"));
+           .pods = POD("containers: [{" IN_APPLICATION ", command: [vault-env], args: [/.leasehold/bin/leasehold, run, app, --, work]}]"));
 }
 
 static void a_stateful_set_has_one_pod_until_the_proof(void **state)
@@ -220,11 +221,72 @@ static void the_lock_counts_and_not_its_options(void **state)
     EXPECT("unsafe: the lock of app would change from group old of ConfigMap leaders to group app of ConfigMap leaders",
            RUNNING("old, --lock=configmap"), .option = "--lock", .value = "configmap");
     EXPECT("unsafe: the lock", .workload = DEPLOYMENT(RECREATE, RUNS("app, --lock=configmap")));
-    EXPECT("unsafe: with another LEASEHOLD_IN_APPLICATION",
-           .workload = DEPLOYMENT(RECREATE, "containers: [{name: app, image: app, command: [/.leasehold/bin/leasehold, run, app]}]"));
 }
 
-#define HELPER "{name: helper, image: helper, " HOME ", command: [/.leasehold/bin/leasehold, run, app, --, help]}"
+#define VARIABLE(fields) "{name: LEASEHOLD_IN_APPLICATION, " fields "}"
+#define IS(value) VARIABLE("value: '" value "'")
+#define FROM(name) VARIABLE("valueFrom: {configMapKeyRef: {name: " name ", key: k}}")
+#define PLAIN_WITH(env) "containers: [{name: app, image: app, env: [" env "], command: [work]}]"
+#define LOCKED_WITH(env, options)                                                                                                          \
+    "containers: [{name: app, image: app, env: [" env "], command: [/.leasehold/bin/leasehold, run, app, " options "--, work]}]"
+#define ORIGINAL(env) .input = DEPLOYMENT("", PLAIN_WITH(env))
+#define CONVERTED(env, options) .input = DEPLOYMENT("replicas: 3, ", LOCKED_WITH(env, options))
+#define IN_CLUSTER(env, options) .workload = DEPLOYMENT("replicas: 3, ", LOCKED_WITH(env, options)), .pods = POD(LOCKED_WITH(env, options))
+#define CHANGES(old, new) "unsafe: the setting in-application of app would change from '" old "' to '" new "'"
+
+static void in_application_must_not_change(void **state)
+{
+    (void)state;
+    EXPECT(
+        CHANGES("no", "yes") ", which can move its lock, so two workers could run: keep 'no', for example with LEASEHOLD_IN_APPLICATION in "
+                             "the container's env; to change it, first run `kubectl --context=c --namespace=shop delete deployment/app "
+                             "--cascade=foreground`",
+        IN_CLUSTER("", ""));
+    EXPECT(CHANGES("no", "yes"), IN_CLUSTER(IS("off"), ""));
+    EXPECT(CHANGES("no", "yes"), IN_CLUSTER(IS("yes") "," IS("no"), ""));
+    EXPECT(CHANGES("yes", "no"), IN_CLUSTER(IS("yes"), ""), ORIGINAL(IS("False")));
+    EXPECT(CHANGES("yes", "no"), IN_CLUSTER(IS("yes"), ""), ORIGINAL(IS("")));
+    EXPECT(CHANGES("yes", "no"), IN_CLUSTER(IS("yes"), ""), CONVERTED("", ""));
+
+    EXPECT(CHANGES("no", "yes"), IN_CLUSTER(IS("yes"), "--in-application=no, "));
+    EXPECT(CHANGES("no", "yes"), IN_CLUSTER("", "--in-application, --in-app=0, "));
+    EXPECT(CHANGES("no", "yes"), IN_CLUSTER("", ""), CONVERTED("", "--in-application, "));
+
+    EXPECT(CHANGES("no", "configMapKeyRef a k"), IN_CLUSTER("", ""), ORIGINAL(FROM("a")));
+    EXPECT(CHANGES("configMapKeyRef a k", "configMapKeyRef b k"), IN_CLUSTER(FROM("a"), ""), ORIGINAL(FROM("b")));
+    EXPECT(CHANGES("$(MODE)", "no"), IN_CLUSTER(IS("$(MODE)"), ""), ORIGINAL(IS("no")));
+
+    EXPECT(CHANGES("no", "yes"), .workload = DEPLOYMENT(RECREATE, LOCKED_WITH("", "")));
+    EXPECT(CHANGES("no", "yes"), .workload = DEPLOYMENT("replicas: 0, ", LOCKED_WITH("", "")));
+    EXPECT(CHANGES("no", "yes"), .input = SET("", PLAIN), .workload = SET("", LOCKED_WITH("", "")));
+}
+
+static void in_application_may_stay_in_other_words(void **state)
+{
+    (void)state;
+    EXPECT(SECOND, IN_CLUSTER(IS("TRUE"), ""));
+    EXPECT(SECOND, IN_CLUSTER(IS("yes"), ""), ORIGINAL(IS("1")));
+    EXPECT(SECOND, IN_CLUSTER("", "--in-application, --slots=2, "));
+    EXPECT(SECOND, IN_CLUSTER(FROM("a"), "--in-application=on, "));
+    EXPECT(SECOND, IN_CLUSTER("", ""), ORIGINAL(IS("no")));
+    EXPECT(SECOND, IN_CLUSTER("", ""), CONVERTED("", "")); /* a second pass adds no variable */
+    EXPECT(SECOND, IN_CLUSTER(FROM("a"), ""), ORIGINAL(FROM("a")));
+    EXPECT(SECOND, IN_CLUSTER(VARIABLE("valueFrom: {fieldRef: {apiVersion: v1, fieldPath: f}}"), ""),
+           ORIGINAL(VARIABLE("valueFrom: {fieldRef: {fieldPath: f}}")));
+
+    EXPECT(FIRST, .workload = DEPLOYMENT("", PLAIN_WITH(IS("no"))), .pods = POD(PLAIN_WITH(IS("no"))));
+}
+
+static void a_pod_with_another_in_application_lacks_the_lock(void **state)
+{
+    (void)state;
+    static const char pod[] = POD(LOCKED_WITH("", ""));
+    EXPECT(FIRST, .replicas = 3, .workload = DEPLOYMENT(RECREATE, LOCKED), .pods = pod);
+    EXPECT("unsafe: app has rolling updates, but its Pod p lacks the lock", .workload = DEPLOYMENT("", LOCKED), .pods = pod);
+    EXPECT("unsafe: namespace shop has no Deployment app, but Pod p matches its selector", .pods = pod);
+}
+
+#define HELPER "{name: helper, image: helper, " IN_APPLICATION ", command: [/.leasehold/bin/leasehold, run, app, --, help]}"
 #define WRONG_CONTAINER "containers: [" HELPER ", {name: app, image: app, command: [work]}]"
 
 static void the_lock_must_guard_the_same_container(void **state)
@@ -488,6 +550,9 @@ int main(void)
         cmocka_unit_test(at_0_the_input_decides),
         cmocka_unit_test(with_replicas_outlive_waits_for_the_second_step),
         cmocka_unit_test(the_lock_counts_and_not_its_options),
+        cmocka_unit_test(in_application_must_not_change),
+        cmocka_unit_test(in_application_may_stay_in_other_words),
+        cmocka_unit_test(a_pod_with_another_in_application_lacks_the_lock),
         cmocka_unit_test(the_lock_must_guard_the_same_container),
         cmocka_unit_test(without_pods_the_input_may_be_written_for_the_second_step),
         cmocka_unit_test(rolling_updates_never_get_the_first_step),
