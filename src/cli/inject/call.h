@@ -7,8 +7,18 @@
 
 #define CALL_NEEDS_IMAGE "needs --image with the name of Leasehold's image in your registry"
 
-enum { FLAG_IMAGE = FLAGS, FLAG_WORKLOAD, FLAG_CONTAINER, FLAG_REPLICAS, FLAG_RECREATE, FLAG_NO_SIDECAR, FLAG_SHARED, FLAG_RESOURCES };
-enum { FLAG_LIVE = FLAG_RESOURCES + 1, INJECT_FLAGS };
+enum {
+    FLAG_IMAGE = FLAGS,
+    FLAG_WORKLOAD,
+    FLAG_CONTAINER,
+    FLAG_REPLICAS,
+    FLAG_RECREATE,
+    FLAG_NO_SIDECAR,
+    FLAG_SHARED,
+    FLAG_RESOURCES,
+    FLAG_LIVE,
+    INJECT_FLAGS
+};
 _Static_assert((int)INJECT_FLAGS <= (int)FLAGS_MAX, "struct arguments has room for all values");
 
 struct call {
