@@ -10,11 +10,6 @@ static bool refers_to_workload(const struct inject *j, json_t *object, const cha
     return is_nearby && tree_is(target, "name", j->name) && tree_is(j->workload, "kind", kind);
 }
 
-static json_int_t planned_replicas(const struct inject *j)
-{
-    return j->request->replicas ? j->request->replicas : tree_number(j->workload, "spec.replicas", 1);
-}
-
 /* Returns the only number of Pods that the autoscaler allows, apart from none. Returns 0 if it allows several. */
 static json_int_t fixed_size(json_t *scaler)
 {
@@ -26,7 +21,7 @@ static json_int_t fixed_size(json_t *scaler)
 static void check_horizontal(struct inject *j, json_t *scaler)
 {
     const char *kind = tree_text(scaler, "kind"), *name = tree_text(scaler, "metadata.name");
-    json_int_t size = fixed_size(scaler), replicas = planned_replicas(j);
+    json_int_t size = fixed_size(scaler), replicas = inject_planned_replicas(j);
     bool is_first_step = !j->was_wrapped && !j->request->replicas; /* in which the autoscaler could add unwrapped Pods */
     bool agrees = replicas == size || replicas == 0;
 
@@ -63,7 +58,7 @@ static bool may_starve_worker(const struct inject *j, json_t *scaler)
 
 static void check_vertical(struct inject *j, json_t *scaler)
 {
-    if (planned_replicas(j) > 1 && may_starve_worker(j, scaler))
+    if (inject_planned_replicas(j) > 1 && may_starve_worker(j, scaler))
         inject_warn(
             j, INJECT_COST,
             "VerticalPodAutoscaler %s counts idle standbys, so the worker may get too little CPU: set minAllowed.cpu for container %s",
@@ -72,8 +67,9 @@ static void check_vertical(struct inject *j, json_t *scaler)
 
 void inject_check_autoscalers(struct inject *j)
 {
+    bool checks_horizontal = j->request->step != INJECT_FIRST_OF_TWO_IDLE; /* otherwise the check of the second step is enough */
     TREE_EACH (object, j->objects) {
-        if (refers_to_workload(j, object, "spec.scaleTargetRef") && !j->request->ignores_autoscalers)
+        if (refers_to_workload(j, object, "spec.scaleTargetRef") && checks_horizontal)
             check_horizontal(j, object);
         if (tree_is(object, "kind", "VerticalPodAutoscaler") && refers_to_workload(j, object, "spec.targetRef"))
             check_vertical(j, object);

@@ -41,5 +41,7 @@ void inject_warn(struct inject *j, enum inject_rank rank, const char *format, ..
 
 const char *inject_one_pod_advice(const struct inject *j)
 {
-    return j->request->replicas && !j->request->assumes_replicas ? "keep one replica and omit --replicas" : "keep one replica";
+    /* --live can choose a second step without the option, to keep the standbys of the running workload. */
+    bool is_assumed = j->request->step == INJECT_SECOND && !j->request->final_replicas;
+    return j->request->replicas && !is_assumed ? "keep one replica and omit --replicas" : "keep one replica";
 }

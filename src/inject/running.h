@@ -7,6 +7,8 @@
 
 /* Returns the object of this kind and name, or NULL. */
 json_t *running_find(json_t *objects, const char *kind, const char *name);
+/* Returns spec.replicas, or the server's default. This also works for a manifest. */
+int running_replicas(json_t *workload);
 bool running_has_ended(json_t *pod);
 /* True if `object` is a Pod of the workload. Here the workload can be of any kind. */
 bool running_owns(json_t *workload, json_t *object);

@@ -3,6 +3,7 @@
 #include "base/bug.h"
 #include "cli/inject/escalation.h"
 #include "cli/inject/messages.h"
+#include "cli/inject/obstacles.h"
 #include "cli/output/log.h"
 #include "inject/running.h"
 #include "inject/tree.h"
@@ -201,7 +202,7 @@ static void announce(const struct cluster_client *c, const struct step_facts *f,
         snprintf(advice, sizeof advice, "no need to run this command again");
     else
         snprintf(advice, sizeof advice, "%srun this command again%s after `%s`", f->replicas ? "" : "for standbys, ",
-                 f->replicas ? "" : " with --replicas 3", step_kubectl(f, "rollout status", command));
+                 f->replicas ? "" : " with --replicas 3", situation_kubectl(f, "rollout status", command));
 
     cli_log("inject", "%s%s, namespace %s: %s step for %s %s; %s", config->context ? "context " : "",
             config->context ? config->context : config->source, c->namespace_, s->replicas ? "second" : "first",
@@ -211,13 +212,13 @@ static void announce(const struct cluster_client *c, const struct step_facts *f,
 static void warn(const struct step_facts *f, const struct step *s)
 {
     char sentence[MESSAGE_MAX];
-    if (s->is_in_rollout)
+    if (s->avoids_freeze)
         cli_log("inject", "warning: %s keeps its %d replicas, since a lower number would freeze the rollout that is under way",
-                f->input->name, s->kept_replicas);
+                f->input->name, s->input_replicas);
     if (s->warning[0])
         cli_log("inject", "warning: %s", s->warning);
     TREE_EACH (object, f->input->inputs)
-        if (step_undoes(f, object, sentence)) /* no refusal, since the next command of a pipe may convert it */
+        if (obstacles_undoes_conversion(f, object, sentence)) /* no refusal, since the next command of a pipe may convert it */
             cli_log("inject", "warning: %s", sentence);
 }
 
@@ -237,7 +238,7 @@ static int print_step(const struct call *call, const struct cluster_client *c, c
     /* If the input forbids the standbys, the user must learn that before the first step restarts the worker. So repeat
      * the conversion that has failed, whose remedies can now name the cluster. */
     if (f->replicas && json_array_size(f->input->refusals) > 0)
-        step = (struct step){ .replicas = f->replicas };
+        step_assume_second(f, f->replicas, &step);
 
     struct conversion made;
     struct inject_request request = step_request(f, &step, call->request);
@@ -276,8 +277,8 @@ int live_print_step(const struct call *call, const struct scope *scope)
     json_t *updated = json_array();
     bool is_read = read_running(c, &f) && read_services(c, f.input, updated);
     json_array_append(updated, f.running.workload);
-    if (!is_read && step_misses_namespace(&f))
-        cli_log("inject", STEP_NAMESPACE_ADVICE, f.kubectl_namespace);
+    if (!is_read && situation_misses_namespace(&f))
+        cli_log("inject", SITUATION_NAMESPACE_ADVICE, f.kubectl_namespace);
 
     int code = is_read ? print_step(call, c, &f, updated) : EXIT_FAILED;
     json_decref(updated);

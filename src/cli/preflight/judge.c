@@ -6,6 +6,7 @@
 
 #include "base/append.h"
 #include "base/words.h"
+#include "cli/inject/obstacles.h"
 #include "inject/running.h"
 #include "inject/tree.h"
 
@@ -62,7 +63,7 @@ void judge_safety(struct doctor_report *r, const struct step_facts *f, const str
     if (s->warning[0])
         add_sentence(r, DOCTOR_WARN, "conversion", s->warning);
     TREE_EACH (object, f->input->inputs)
-        if (step_undoes(f, object, sentence))
+        if (obstacles_undoes_conversion(f, object, sentence))
             add_sentence(r, DOCTOR_FAIL, "conversion", sentence);
     if (!f->running.workload && s->safety != STEP_UNSAFE) {
         doctor_find(r, DOCTOR_WARN, "new", "namespace %s has no %s %s, so it is checked as a new application", f->namespace_,

@@ -48,7 +48,7 @@ static void print_command(const struct arguments *a, const struct verdict *v)
     printf(" | kubectl");
     text_put(stdout, v->facts->cluster_options);
     printf(" apply --server-side=false -f - && ");
-    text_put(stdout, step_kubectl(v->facts, "rollout status", wait));
+    text_put(stdout, situation_kubectl(v->facts, "rollout status", wait));
     putchar('\n');
 }
 
@@ -66,7 +66,7 @@ void verdict_print(const struct call *call, const struct verdict *v)
     snprintf(f.finding, sizeof f.finding, "%s can be converted%s", name,
              v->lacks_cluster_bindings ? " (unchecked: ClusterRoleBindings of the account default)" : "");
     doctor_print_finding(&f);
-    if (step_misses_namespace(v->facts)) {
+    if (situation_misses_namespace(v->facts)) {
         printf("Next, check again with -n.\n");
         return;
     }

@@ -90,7 +90,7 @@ static void decide(struct example e, char ret[MESSAGE_MAX])
     struct inject input;
     struct step step;
     const char *text = e.input ? e.input : DEPLOYMENT("replicas: 1, ", PLAIN);
-    struct inject_request request = { .image = "leasehold", .workload = "app", .replicas = e.replicas, .is_live = true };
+    struct inject_request request = { .image = "leasehold", .workload = "app", .replicas = e.replicas, .step = INJECT_UNDECIDED };
     request.recreate = e.recreate;
     request.options = e.option ? json_pack("{ss}", e.option, e.value) : json_object();
     convert(text, &request, &input);
