@@ -45,7 +45,7 @@ static bool is_older(const struct election *e, const struct record *r)
 
     /* The token of a term is a version from its beginning. This also orders the terms of two objects, whatever the clocks say. */
     bool is_other_process = known->kind == RECORD_HELD && r->mark.nonce != known->mark.nonce;
-    bool settles_a_write = r->mark.released && r->renew_us != 0; /* older versions write the token of their last term then */
+    bool settles_a_write = r->mark.released && r->renew_us != 0; /* a stored record can have the token of the last term then */
     bool is_other_term = is_next_term || (is_other_process && !settles_a_write);
     return is_other_term && r->mark.token != 0 && r->mark.token <= e->observed.version.resource_version;
 }

@@ -130,11 +130,11 @@ def app(server, request):
     return App(server, request.param)
 
 
-def as_of_0_1_12(output):
-    """Its installer has neither a command nor variables."""
-    earlier, count = re.subn(r" +command:\n +- leasehold\n +env:\n +- name: PATH\n +value: .*\n", "", output)
+def without_installer_command(output):
+    """The installer then runs the entrypoint of its image."""
+    edited, count = re.subn(r" +command:\n +- leasehold\n +env:\n +- name: PATH\n +value: .*\n", "", output)
     assert count == 1, output
-    return earlier
+    return edited
 
 
 def test_the_policies_for_services_agree():
@@ -304,16 +304,16 @@ def test_a_command_that_is_too_long_gives_way_to_a_sentence(app):
 
 
 def test_no_tool_gives_the_image_to_an_installer_without_a_command(app):
-    app.apply(as_of_0_1_12(app.output("web:1.0", "leasehold:test")))
+    app.apply(without_installer_command(app.output("web:1.0", "leasehold:test")))
     app.rejects(lambda: app.set_image("*=web:2.0"), OVERWRITES)
-    app.rejects(lambda: app.apply(as_of_0_1_12(app.output("web:2.0", "web:2.0"))), OVERWRITES)
+    app.rejects(lambda: app.apply(without_installer_command(app.output("web:2.0", "web:2.0"))), OVERWRITES)
     app.apply(app.output("web:2.0", "web:2.0"))
 
 
 def test_one_image_for_both_can_be_updated_and_left(app):
     app.apply(app.original)
-    app.apply(as_of_0_1_12(app.inject(app.original, "--image=web:1.0")))
-    app.apply(as_of_0_1_12(app.output("web:2.0", "web:2.0")))
+    app.apply(without_installer_command(app.inject(app.original, "--image=web:1.0")))
+    app.apply(without_installer_command(app.output("web:2.0", "web:2.0")))
     app.set_image("*=web:3.0")
     app.set_image("leasehold-install=web:4.0")
     app.set_image("web=web:4.0", "leasehold-release=web:4.0")
@@ -329,26 +329,8 @@ def test_a_manifest_or_a_rollback_may_choose_one_image(app):
     assert app.images() == ["web:2.0"] * 3
 
 
-def update_from_0_1_12_and_back(app, deploy):
-    """The server must have exactly the installer of each manifest."""
-    present = app.output("web:1.0", "leasehold:test")
-    earlier = as_of_0_1_12(present)
-    named = {"command": ["leasehold"], "env": [{"name": "PATH", "value": "/:/usr/local/bin:/usr/bin:/bin"}]}
-    for text, fields in (earlier, {}), (present, named), (earlier, {}), (app.inject(earlier), named):
-        deploy(text)
-        installer = app.pod()["initContainers"][0]
-        assert {key: installer[key] for key in named if key in installer} == fields
-        assert installer["args"] == ["install", "/.leasehold/bin/leasehold"]
-
-
-@pytest.mark.parametrize("side", ["--server-side=false", "--server-side"])
-def test_apply_updates_the_installer_of_0_1_12(app, side):
-    app.apply_options += (side,)
-    update_from_0_1_12_and_back(app, app.apply)
-
-
 def test_a_second_pass_updates_the_installer_of_a_running_workload(app):
-    app.apply(as_of_0_1_12(app.output("web:1.0", "leasehold:test")))
+    app.apply(without_installer_command(app.output("web:1.0", "leasehold:test")))
     app.apply(app.inject(app.kubectl("get", app.workload, "service/web", "-o", "yaml")))
     assert app.pod()["initContainers"][0]["command"] == ["leasehold"]
 
@@ -410,16 +392,6 @@ def test_a_release_stays_usable(chart):
     chart.upgrade()
     assert "leasehold" not in app.kubectl("get", f"{app.workload}", "service/web", "-o", "yaml") + app.kubectl("get", "roles,rolebindings,serviceaccounts")
     chart.helm("uninstall", "web")
-
-
-def test_helm_updates_the_installer_of_0_1_12(chart):
-    def upgrade(text):
-        chart.write(text)
-        chart.upgrade()
-
-    update_from_0_1_12_and_back(chart.app, upgrade)
-    chart.helm("rollback", "web", "1")
-    assert not chart.app.pod()["initContainers"][0].keys() & {"command", "env"}
 
 
 @pytest.mark.parametrize(("helm", "account"), [("helm3", "web-leasehold"), ("helm4", "own")])

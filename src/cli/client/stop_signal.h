@@ -3,7 +3,7 @@
 #ifndef LEASEHOLD_CLI_CLIENT_STOP_SIGNAL_H
 #define LEASEHOLD_CLI_CLIENT_STOP_SIGNAL_H
 
-/* The name of the finding by which `doctor` says that no --stop-signal is set. It also shows that the releaser is new enough to answer. */
+/* The name of the finding by which `doctor` says that no --stop-signal is set. */
 #define STOP_SIGNAL_CHECK "stop"
 /* With this variable, the releaser only waits for a signal. Then it prints a line with STOP_SIGNAL_ANSWER and the signal's number. */
 #define STOP_SIGNAL_QUESTION "_LEASEHOLD_REPORT_STOP_SIGNAL"
