@@ -62,7 +62,8 @@ void bytes_report_received(struct world *w, const struct transport_call *call, c
 /* A copy without the fields that the groups of `who` may change, and without those that the server changes. */
 static json_t *of_others(const struct world *w, int who, const json_t *object)
 {
-    static const char *const prefixes[] = { "leader.pod.", "leader.timestamp.", "leasehold.term.", "leasehold.ask.", "leasehold.tries." };
+    static const char *const prefixes[] = { "leader.pod.",    "leader.timestamp.", "leasehold.term.",
+                                            "leasehold.ask.", "leasehold.tries.",  "leasehold.stop." };
     json_t *copy = json_deep_copy(object);
     json_t *metadata = json_object_get(copy, "metadata"), *data = json_object_get(copy, "data");
     json_object_del(metadata, "resourceVersion");
@@ -80,6 +81,7 @@ static json_t *of_others(const struct world *w, int who, const json_t *object)
         json_object_del(json_object_get(metadata, "annotations"), "leasehold.dev/term");
         json_object_del(json_object_get(metadata, "annotations"), "leasehold.dev/handover"); /* a higher priority asks for the lock */
         json_object_del(json_object_get(metadata, "annotations"), "leasehold.dev/tries");    /* and notes that it has taken over */
+        json_object_del(json_object_get(metadata, "annotations"), "leasehold.dev/stop");
         json_object_del(json_object_get(metadata, "annotations"), "leasehold.dev/address");
         json_object_del(json_object_get(metadata, "annotations"), "leasehold.dev/withdrawn");
         if (json_object_size(json_object_get(metadata, "annotations")) == 0)

@@ -37,8 +37,6 @@ enum {
     GROWTH_ROOM = 4,  /* for counters that get another digit */
     TOKEN_ROOM = 36,  /* for ,"token":"…" in a mark, with each quote escaped */
     HOLDER_ROOM = 64, /* for the holder and the time of a renewal, without the group's name */
-    /* Below this size no room is reserved, because servers accept 1 MiB. */
-    ROOMY_SIZE = 512 * 1024,
 };
 
 static const char *key_of(const char *prefix, const char *group, char ret[KEY_ROOM])
@@ -207,7 +205,7 @@ static int configmap_reserve(json_t *object)
         if (mark && strncmp(key, KEY_MARK, sizeof KEY_MARK - 1) == 0 && strlen(key) <= KEY_SIZE_MAX)
             room += room_of(data, key + sizeof KEY_MARK - 1, mark);
     }
-    if (size + room < ROOMY_SIZE)
+    if (size + room < DIALECT_ROOMY_SIZE)
         return 0;
     char *filling = malloc(room + 1);
     if (!filling)

@@ -83,7 +83,8 @@ bool dialect_may_refuse(const struct dialect *d, const json_t *object);
  * namespace, and the labels if the dialect has any. The caller owns it. NULL when out of memory. */
 json_t *dialect_new_object(const struct dialect *d, const char *namespace_, const char *name);
 
-enum { DIALECT_FULL_KIB = 960 }; /* a ConfigMap above this size has hardly any room for another group */
+enum { DIALECT_ROOMY_SIZE = 512 * 1024 }; /* below this many bytes, a ConfigMap needs no reserve: servers accept 1 MiB */
+enum { DIALECT_FULL_KIB = 960 };          /* a ConfigMap above this size has hardly any room for another group */
 
 /* Returns true and writes a message when a lock with this many bytes of JSON is too large. It may be near a limit of
  * the API server: 1 MiB for the data of a ConfigMap (core/v1 MaxSecretSize), or 256 KiB for annotations

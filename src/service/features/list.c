@@ -5,6 +5,7 @@ const struct feature *const feature_list[FEATURES] = {
     [FEATURE_HOME_NOTE] = &home_note_feature,
     [FEATURE_RESTORED] = &restored_feature,
     [FEATURE_HANDOVER] = &handover_feature,
+    [FEATURE_STOP_NOTE] = &stop_note_feature,
     [FEATURE_ROLLOUT] = &rollout_feature,
     [FEATURE_PREEMPTION] = &preemption_feature,
     [FEATURE_WITHDRAWALS] = &withdrawals_feature,

@@ -25,6 +25,7 @@ enum {
     FEATURE_HOME_NOTE,         /* a holder says that it ignores its application's kubeconfig */
     FEATURE_RESTORED,          /* fencing tokens that go backwards */
     FEATURE_HANDOVER,          /* resign, transfer */
+    FEATURE_STOP_NOTE,         /* a leader says that its work is stopping */
     FEATURE_ROLLOUT,           /* --revision */
     FEATURE_PREEMPTION,        /* --priority */
     FEATURE_WITHDRAWALS,       /* --outlive */
@@ -41,7 +42,7 @@ enum {
 
 extern const struct feature other_locks_feature, home_note_feature, restored_feature, handover_feature, rollout_feature, preemption_feature,
     withdrawals_feature, heirs_feature, long_wait_feature, once_every_feature, pod_label_feature, kubernetes_events_feature,
-    label_repair_feature, reminder_feature, relief_feature;
+    label_repair_feature, reminder_feature, relief_feature, stop_note_feature;
 
 /* Features depend on groups, so the code of a group reads this list from leasehold_group.features. */
 extern const struct feature *const feature_list[FEATURES];
