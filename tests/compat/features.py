@@ -1,5 +1,5 @@
-"""What scripts see of slots, warm standbys, checks, pauses, releases, revisions, probes, jobs, heirs and `inject`: surface.py records and
-compares it.
+"""What scripts see of slots, warm standbys, checks, pauses, releases, revisions, probes, jobs, stops, heirs and `inject`: surface.py
+records and compares it.
 
 Not here: comparing, and what every candidate offers (surface.py).
 """
@@ -188,6 +188,18 @@ def job(w: World, binary: pathlib.Path) -> Tree:
     return {"exit codes": codes, "status": dict(shape(status)), "last_run_result": status["last_run_result"]}
 
 
+def stop(w: World, binary: pathlib.Path) -> Tree:
+    """A leader whose worker is slow to stop."""
+    began, may_end = w.folder / "stop.began", w.folder / "stop.may-end"
+    worker = f"trap '' TERM; : >{began}; until [ -e {may_end} ]; do sleep 0.1; done"
+    run = Run(w, binary, "stop", "stop-a", "--drain-timeout=5m", *LONG, "--", "sh", "-c", worker)
+    wait_for(began.exists, "the worker")
+    run.process.terminate()
+    since = wait_for(lambda: status_of(w, binary, "stop").get("stopping_since"), "the note of the stop", every_s=0.5)
+    may_end.touch()
+    return {"status": dict(shape({"stopping_since": since}))}
+
+
 def outlive(w: World, binary: pathlib.Path) -> Tree:
     """A leader with an heir."""
     key, port = w.folder / "outlive.key", free_port()
@@ -215,7 +227,7 @@ def injection(w: World, binary: pathlib.Path) -> Tree:
 
 
 def observe(w: World, binary: pathlib.Path) -> dict[str, Tree]:
-    parts = (slots, warm, check, pause, release, revision, probes, job, outlive, injection)
+    parts = (slots, warm, check, pause, release, revision, probes, job, stop, outlive, injection)
     with concurrent.futures.ThreadPoolExecutor(5) as pool:
         running = {part.__name__: pool.submit(part, w, binary) for part in parts}
         return {name: future.result() for name, future in running.items()}

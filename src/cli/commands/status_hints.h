@@ -1,4 +1,4 @@
-/* The lines of `leasehold status` on stderr: why a lock is not renewed, or why candidates or a rollout wait. */
+/* The lines of `leasehold status` on stderr: that a leader is stopping, why a lock is not renewed, or why candidates or a rollout wait. */
 #ifndef LEASEHOLD_CLI_COMMANDS_STATUS_HINTS_H
 #define LEASEHOLD_CLI_COMMANDS_STATUS_HINTS_H
 
