@@ -1,7 +1,9 @@
 /* `leasehold resign` and `transfer`: request the leader of a lock to hand it over, and wait for the next leader.
  *
  * `transfer` first offers the lock to the named candidate (wire/handover.h). The leader receives the request only after that candidate has
- * accepted. */
+ * accepted.
+ *
+ * Without --timeout, the time limit starts again for as long as the leader notes that its work is stopping (wire/stopping.h). */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,11 +14,14 @@
 #include "cli/commands/commands.h"
 #include "cli/client/api.h"
 #include "cli/output/log.h"
+#include "service/group.h"
+#include "service/lock.h"
 #include "wire/dialect.h"
 #include "wire/handover.h"
 #include "wire/note.h"
 #include "wire/object.h"
 #include "wire/request.h"
+#include "wire/stopping.h"
 
 enum { FLAG_TIMEOUT, FLAG_TO, FLAGS };
 enum { TERM_IS_OVER = -1 }; /* not an exit code: another term has begun, so start again with that one */
@@ -25,16 +30,25 @@ enum { TERM_IS_OVER = -1 }; /* not an exit code: another term has begun, so star
 #define SOON_NS (5 * NS_PER_MS) /* the pause before the first check for an answer, which takes two round trips */
 /* Another candidate acquires a released lock within a few round trips. If none has after this time, there may be none. */
 #define FREE_NS (500 * NS_PER_MS)
+#define QUIET_NS (10 * NS_PER_S) /* a shorter wait for a leader's work needs no explanation */
 #define OFFER_MIN_NS (5 * NS_PER_S)
 #define WITHDRAW_NS (2 * NS_PER_S)
 
+#define TIMEOUT_HELP "how long to wait for the handover; without this option, also for as long as the leader is stopping [60s]"
+
 const struct setting resign_flags[FLAGS] = {
-    [FLAG_TIMEOUT] = { "timeout", 0, "DURATION", .help = "how long to wait for the handover [60s]" },
+    [FLAG_TIMEOUT] = { "timeout", 0, "DURATION", .help = TIMEOUT_HELP },
 };
 
 const struct setting transfer_flags[FLAGS + 1] = {
-    [FLAG_TIMEOUT] = { "timeout", 0, "DURATION", .help = "how long to wait for the handover [60s]" },
+    [FLAG_TIMEOUT] = { "timeout", 0, "DURATION", .help = TIMEOUT_HELP },
     [FLAG_TO] = { "to", 0, "IDENTITY", .help = "the next leader: its identity, or the name of its Pod" },
+};
+
+/* What the newest renewal says about the leader's work. */
+struct renewal {
+    int64_t stamp_us;
+    int64_t stops_until_ns; /* the work counts as stopping until then, by our clock; 0: the renewal has no such note */
 };
 
 struct client {
@@ -46,7 +60,10 @@ struct client {
     char holder[256];            /* the leader of that term; "": not known yet */
     int64_t acquired_us;         /* when that term began, by the record */
     struct lock_view lock;
+    struct renewal renewal;
     int64_t until_ns;
+    bool has_timeout; /* --timeout was given, so until_ns never moves */
+    bool has_explained_stop;
 };
 
 /* ---- the request ---- */
@@ -86,6 +103,35 @@ static int write_request(const struct client *c, const struct handover *h)
     int code = answer.status == 200 ? EXIT_OK : api_complain(c->command, c->api, c->dialect, "patch", &answer);
     api_answer_clear(&answer);
     return code;
+}
+
+/* ---- a leader that is stopping ---- */
+
+/* A leader that has died or is cut off leaves its note behind. So a note counts for one lease after we have seen its renewal, and not for
+ * the long lease of --outlive. */
+static bool is_stopping(struct client *c, const leasehold_group *g)
+{
+    const struct record *r = election_record(&g->election);
+    if (r->renew_us != c->renewal.stamp_us) {
+        json_t *object = lock_copy_object(g->lock);
+        bool has_note = stopping_read(c->dialect, object, c->group, r) != 0;
+        json_decref(object);
+        c->renewal = (struct renewal){ r->renew_us, has_note ? time_sum(now_ns(), time_from_ms(record_short_lease_ms(r))) : 0 };
+    }
+    return r->kind == RECORD_HELD && now_ns() < c->renewal.stops_until_ns;
+}
+
+/* The next leader gets the whole default time after the stop. */
+static void allow_for_stop(struct client *c, int64_t waited_ns)
+{
+    if (!c->has_timeout)
+        c->until_ns = now_ns() + TIMEOUT_NS;
+    if (c->has_explained_stop || waited_ns < QUIET_NS)
+        return;
+
+    c->has_explained_stop = true;
+    cli_log(c->command, "%s is stopping; waiting until its work has ended and it releases %s%s", c->holder, c->group,
+            c->has_timeout ? "" : " (--timeout sets a limit)");
 }
 
 /* ---- the leader before and after ---- */
@@ -162,21 +208,26 @@ static bool has_next_leader(const struct client *c, const leasehold_group *g, ch
     return leader[0] && (strcmp(leader, c->holder) != 0 || r.acquired_us != c->acquired_us);
 }
 
-/* Waits until there is a leader in a later term. */
-static int await_handover(const struct client *c, struct session *s, const leasehold_group *g)
+static int complain_of_time(struct client *c, const leasehold_group *g, const char *leader)
 {
-    int64_t free_since_ns = 0;
+    if (is_stopping(c, g))
+        cli_log(c->command, "%s is still stopping after --timeout; it releases %s when its work has ended", leader, c->group);
+    else
+        cli_log(c->command, "%s %s within --timeout", leader[0] ? leader : "nobody", leader[0] ? "still leads" : "took the lock");
+    return EXIT_FAILED;
+}
+
+/* Waits until there is a leader in a later term. Returns TERM_IS_OVER and that leader, or an exit code. */
+static int await_next_leader(struct client *c, struct session *s, const leasehold_group *g, char leader[256])
+{
+    int64_t begin_ns = now_ns(), free_since_ns = 0;
     bool warned = false;
     for (;;) {
         const leasehold_event *e = NULL;
-        char leader[256];
-        if (has_next_leader(c, g, leader)) {
-            puts(leader);
-            bool as_requested = !c->request.to[0] || handover_means(c->request.to, leader);
-            if (!as_requested)
-                cli_log(c->command, "%s leads now, and not %s: is that a candidate of %s?", leader, c->request.to, c->group);
-            return as_requested ? EXIT_OK : EXIT_FAILED;
-        }
+        if (has_next_leader(c, g, leader))
+            return TERM_IS_OVER;
+        if (is_stopping(c, g))
+            allow_for_stop(c, now_ns() - begin_ns);
         if (!free_since_ns && !leader[0])
             free_since_ns = now_ns();
         if (!warned && !leader[0] && now_ns() - free_since_ns >= FREE_NS) {
@@ -187,11 +238,23 @@ static int await_handover(const struct client *c, struct session *s, const lease
         int result = await_event(c, s, POLL_NS, &e);
         if (result > 0)
             return result;
-        if (result == 0) {
-            cli_log(c->command, "%s %s within --timeout", leader[0] ? leader : "nobody", leader[0] ? "still leads" : "took the lock");
-            return EXIT_FAILED;
-        }
+        if (result == 0)
+            return complain_of_time(c, g, leader);
     }
+}
+
+static int await_handover(struct client *c, struct session *s, const leasehold_group *g)
+{
+    char leader[256];
+    int code = await_next_leader(c, s, g, leader);
+    if (code != TERM_IS_OVER)
+        return code;
+
+    puts(leader);
+    bool as_requested = !c->request.to[0] || handover_means(c->request.to, leader);
+    if (!as_requested)
+        cli_log(c->command, "%s leads now, and not %s: is that a candidate of %s?", leader, c->request.to, c->group);
+    return as_requested ? EXIT_OK : EXIT_FAILED;
 }
 
 /* ---- the offer ---- */
@@ -307,13 +370,18 @@ static int carry_out(struct client *c, struct session *s, const leasehold_group 
 {
     int code;
     do {
+        char leader[256];
         code = await_term(c, s, g);
-        if (code == EXIT_OK && c->request.to[0] && handover_means(c->request.to, c->holder)) {
-            puts(c->holder); /* the named candidate already leads */
+        if (code != EXIT_OK || !c->request.to[0])
+            break;
+
+        bool is_named_leader = handover_means(c->request.to, c->holder);
+        if (is_named_leader && !is_stopping(c, g)) {
+            puts(c->holder);
             return EXIT_OK;
         }
-        if (code == EXIT_OK && c->request.to[0])
-            code = offer(c, s, g);
+        /* A stop cannot be undone, so a named leader that is stopping needs another term. */
+        code = is_named_leader ? await_next_leader(c, s, g, leader) : offer(c, s, g);
     } while (code == TERM_IS_OVER);
     if (code == EXIT_OK)
         code = write_request(c, &c->request);
@@ -340,7 +408,7 @@ static int hand_over(struct client *c, struct session *s, const struct arguments
 /* `to` is the next leader; "": any candidate. */
 static int run(struct arguments *a, const char *to)
 {
-    struct client c = { .command = a->command->name, .group = a->operands[0] };
+    struct client c = { .command = a->command->name, .group = a->operands[0], .has_timeout = a->values[FLAG_TIMEOUT] != NULL };
     struct session s;
     struct patience p;
     char message[MESSAGE_MAX];

@@ -11,6 +11,11 @@ leasehold_unit_test(run lives LONG)
 leasehold_unit_test(run relief)
 leasehold_unit_test(run seeds LONG)
 leasehold_unit_test(run serving)
+leasehold_unit_test(run stopping)
+add_library(stopping_wraps INTERFACE) # for its mutants, too
+target_link_options(stopping_wraps INTERFACE -Wl,--wrap=clock_now,--wrap=session_open,--wrap=session_next,--wrap=puts,--wrap=cli_log
+  -Wl,--wrap=api_open,--wrap=api_close,--wrap=api_request,--wrap=api_complain)
+target_link_libraries(test_run_stopping PRIVATE stopping_wraps)
 leasehold_unit_test(run stories)
 leasehold_unit_test(run stranded)
 leasehold_unit_test(run transfer)
