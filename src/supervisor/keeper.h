@@ -65,6 +65,7 @@ struct keeper_term {
     /* The end. */
     bool lost;                     /* the work ends because the lease was lost */
     enum supervisor_reason reason; /* from the elector's newest STOP or MUST_KILL */
+    int64_t hook_until;            /* in state HOOKING: when CMD gets the stop signal at the latest */
     int64_t signalled_at;          /* when CMD got the stop signal; 0: not yet */
     int64_t ended_at;              /* when CMD has ended, if it has left processes behind */
     int wait_status;               /* of CMD, as from waitpid(2) */
@@ -78,6 +79,8 @@ struct keeper {
     struct spawn_environment environment;
     struct supervisor_options cleanup_options; /* the same options, but with the command of --cleanup as CMD */
     struct spawn_environment cleanup_environment;
+    struct supervisor_options hook_options; /* the same for the preStop hook */
+    struct spawn_environment hook_environment;
     int proc_fd;
     int control_fd;
     int signal_fd;
@@ -106,7 +109,11 @@ struct keeper {
     struct keeper_child cmd;
     struct keeper_child cleanup; /* the command of --cleanup */
 
-    /* The means to end that child and its descendants in time. */
+    /* The preStop hook runs beside CMD, and counts as a part of the work. */
+    struct keeper_child hook;
+    struct tether hook_tether;
+
+    /* The means to end the current child and its descendants in time. */
     int64_t kill_at;
     int64_t grace_at; /* end of the time to stop, to clean up or to release; INT64_MAX: none */
     struct leftovers leftovers;
@@ -128,6 +135,9 @@ bool keeper_give_turn(struct keeper *k);
 
 /* No process is left below the keeper: the work has ended, or the command of --cleanup. */
 void keeper_tree_gone(struct keeper *k);
+
+/* Kills the process group of the preStop hook, if there is one. */
+void keeper_kill_hook(struct keeper *k);
 
 /* Sends a message to the elector. `outcome` is given only with WORK_STOPPED. */
 void keeper_send(struct keeper *k, enum supervisor_message_kind kind, uint64_t term, enum supervisor_outcome outcome);

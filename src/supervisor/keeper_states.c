@@ -12,6 +12,7 @@ enum {
     STARTING = 1 << KEEPER_STARTING,
     RUNNING = 1 << KEEPER_RUNNING,
     PAUSED = 1 << KEEPER_PAUSED,
+    HOOKING = 1 << KEEPER_HOOKING,
     LOSING = 1 << KEEPER_LOSING,
     KILLING = 1 << KEEPER_KILLING,
     DRAINING = 1 << KEEPER_DRAINING,
@@ -21,7 +22,7 @@ enum {
     RELEASING = 1 << KEEPER_RELEASING,
 
     WORKING = STARTING | RUNNING,
-    ENDING_TERM = LOSING | KILLING | CLEANING,
+    ENDING_TERM = HOOKING | LOSING | KILLING | CLEANING,
     ENDING_RUN = DRAINING | KILLING_LAST | CLEANING_LAST,
 };
 
@@ -44,6 +45,8 @@ enum {
     SEND_PAUSED = KEEPER_SEND_PAUSED,
     GRACE_PAUSE = KEEPER_GRACE_PAUSE,
     CLEAN_UP = KEEPER_CLEAN_UP,
+    RUN_HOOK = KEEPER_RUN_HOOK,
+    GRACE_LEAST = KEEPER_GRACE_LEAST,
 };
 enum {
     ENDED = SUPERVISOR_ENDED,
@@ -174,6 +177,23 @@ static const struct rule rules[] = {
     ON(FROZEN,         PAUSED,                               SAME,          SEND_PAUSED | GRACE_PAUSE,              0,       0),
     ON(NOT_FROZEN,     PAUSED,                               LOSING,        SIGNAL_CMD | GRACE_STOP,                STOPPED, 0),
     ON(RESUME,         PAUSED,                               RUNNING,       THAW,                                   0,       0),
+
+    /* The preStop hook shares the grace period with CMD. Each other reason to stop sends the stop signal without waiting for the hook. */
+    ON(HOOK_DUE,       RUNNING,                              HOOKING,       RUN_HOOK | GRACE_DRAIN,                 STOPPED, 0),
+    ON(HOOK_OVER,      HOOKING,                              LOSING,        SIGNAL_CMD | GRACE_LEAST,               0,       0),
+    ON(CMD_EXITED,     HOOKING,                              LOSING,        SIGNAL_REST | GRACE_LEAST,              0,       0),
+    ON(CLEANUP_DUE,    HOOKING,                              CLEANING,      CLEAN_UP,                               0,       0),
+    ON(LOSS,           HOOKING,                              LOSING,        SIGNAL_CMD | GRACE_LEAST | GRACE_STOP,  0,       0),
+    ON(TERM_OVER,      HOOKING,                              LOSING,        SIGNAL_CMD | GRACE_LEAST | GRACE_STOP,  0,       0),
+    ON(PAUSE,          HOOKING,                              LOSING,        SIGNAL_CMD | GRACE_LEAST | GRACE_STOP,  0,       0),
+    ON(MUST_KILL,      HOOKING,                              KILLING,       SWEEP,                                  KILLED,  0),
+    ON(GRACE_OVER,     HOOKING,                              KILLING,       SWEEP,                                  KILLED,  0),
+    ON(KILL_AT,        HOOKING,                              KILLING,       SWEEP,                                  KILLED,  0),
+    ON(ASKED,          HOOKING,                              DRAINING,      SEND_ASKED | SIGNAL_CMD | GRACE_LEAST,  0,       OF_CMD),
+    ON(ASKED_AGAIN,    HOOKING,                              KILLING_LAST,  SEND_ASKED | SWEEP,                     KILLED,  OF_CMD),
+    ON(ELECTOR_DONE,   HOOKING,                              DRAINING,      SIGNAL_CMD | GRACE_LEAST | GRACE_STOP,  0,       OF_ELECTOR),
+    ON(ELECTOR_LOST,   HOOKING,                              DRAINING,      SIGNAL_CMD | GRACE_LEAST | GRACE_STOP,  0,       AGAIN),
+    ON(PARENT_LOST,    HOOKING,                              KILLING_LAST,  SWEEP,                                  KILLED,  OF_CMD),
 };
 /* clang-format on */
 
@@ -227,7 +247,8 @@ bool keeper_states_has_work(enum keeper_state state)
 
 bool keeper_states_has_deadline(enum keeper_state state)
 {
-    return state == KEEPER_STARTING || state == KEEPER_RUNNING || state == KEEPER_LOSING || state == KEEPER_DRAINING;
+    bool awaits_signal = state == KEEPER_STARTING || state == KEEPER_RUNNING || state == KEEPER_HOOKING;
+    return awaits_signal || state == KEEPER_LOSING || state == KEEPER_DRAINING;
 }
 
 bool keeper_states_is_cleaning(enum keeper_state state)

@@ -13,6 +13,7 @@ enum keeper_state {
     KEEPER_STARTING,      /* CMD's process exists, but its exec is not confirmed yet */
     KEEPER_RUNNING,       /* CMD runs */
     KEEPER_PAUSED,        /* the work is frozen, or is being frozen at this moment; the elector tries to renew the lease */
+    KEEPER_HOOKING,       /* the preStop hook runs beside CMD, which has not got the stop signal yet; then as LOSING */
     KEEPER_LOSING,        /* work was asked to stop; a later term may start new work */
     KEEPER_KILLING,       /* work is sent SIGKILL until nothing is left; a later term may start new work */
     KEEPER_DRAINING,      /* work was asked to stop, or CMD has ended and its descendants were asked; then the run ends */
@@ -48,6 +49,8 @@ enum keeper_event {
     KEEPER_FROZEN,         /* the whole work is frozen */
     KEEPER_NOT_FROZEN,     /* it cannot be frozen */
     KEEPER_RESUME,         /* the lease is renewed, and the kernel's timer is armed again */
+    KEEPER_HOOK_DUE,       /* the elector asks to run the preStop hook, and then to stop the work */
+    KEEPER_HOOK_OVER,      /* the hook has ended, or its time is over */
     KEEPER_EVENTS
 };
 
@@ -70,6 +73,8 @@ enum keeper_order {
     KEEPER_SEND_PAUSED = 1 << 14, /* send WORK_PAUSED */
     KEEPER_GRACE_PAUSE = 1 << 15, /* the grace period is pause_limit */
     KEEPER_CLEAN_UP = 1 << 16,    /* start the command of --cleanup; the grace period is cleanup_timeout */
+    KEEPER_GRACE_LEAST = 1 << 17, /* prolong the grace period to SUPERVISOR_AFTER_HOOK_NS from now; GRACE_STOP can shorten it again */
+    KEEPER_RUN_HOOK = 1 << 18,    /* start the preStop hook, which may use the whole grace period */
 };
 
 /* Why the run ends; determines the exit code of `run`. */

@@ -11,6 +11,7 @@
  *                              after NOT_STARTED_LATE)              nothing
  *   stop_work by request       STOP, SUPERVISOR_STOP_REQUEST;       WORK_STOPPED, when the whole tree is gone
  *                              nothing after a STOP_ASKED
+ *   the same with a hook       STOP with runs_hook                  the same
  *   stop_work after a loss     STOP, SUPERVISOR_STOP_LOSS           WORK_STOPPED, when the whole tree is gone
  *   the same with --on-outage=pause
  *                              PAUSE                                WORK_PAUSED, or WORK_STOPPED if the work cannot be frozen
@@ -136,6 +137,7 @@ struct supervisor_message {
     int64_t grace_ns;              /* with STOP: the grace period; 0: the option for this kind of stop */
     uint32_t run_ends;             /* with WORK_STOPPED: 1 if the keeper will start no more work */
     uint32_t reason;               /* enum supervisor_reason, with STOP and MUST_KILL */
+    uint32_t runs_hook;            /* with STOP: 1 if the preStop hook runs before the stop signal, within the grace period */
     struct supervisor_start start; /* with START */
 };
 

@@ -15,7 +15,7 @@
 #include "base/fd.h"
 #include "supervisor/clock.h"
 
-enum { SPAWN_VARIABLE_SIZE = 320, SPAWN_HIGH_FD = 10 };
+enum { SPAWN_VARIABLE_SIZE = 320, SPAWN_HIGH_FD = 10, SPAWN_ADDED_MAX = 1 };
 
 static const char *const names[SPAWN_VARIABLES] = { "LEASEHOLD_GROUP=",         "LEASEHOLD_IDENTITY=",          "LEASEHOLD_NAMESPACE=",
                                                     "LEASEHOLD_FENCING_TOKEN=", "LEASEHOLD_LOCK_UID=",          "LEASEHOLD_SLOT=",
@@ -54,7 +54,7 @@ int spawn_prepare(struct spawn_environment *environment, const struct supervisor
         count++;
     while (options->argv[arguments])
         arguments++;
-    environment->list = calloc(count + USER_VARIABLES + SPAWN_VARIABLES + 1, sizeof(char *));
+    environment->list = calloc(count + USER_VARIABLES + SPAWN_ADDED_MAX + SPAWN_VARIABLES + 1, sizeof(char *));
     environment->shell = calloc(arguments + 2, sizeof(char *));
     if (!environment->list || !environment->shell)
         return -1;
@@ -84,6 +84,11 @@ int spawn_prepare(struct spawn_environment *environment, const struct supervisor
     for (size_t i = 1; i < arguments; i++)
         environment->shell[i + 1] = options->argv[i];
     return 0;
+}
+
+void spawn_add_variable(struct spawn_environment *environment, char *variable)
+{
+    environment->list[environment->count++] = variable;
 }
 
 /* `turn_fd`: -1 without --warm. */

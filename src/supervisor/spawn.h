@@ -68,6 +68,9 @@ struct spawned {
 /* Allocates the environment. It is never freed, and points to the strings of `environ` and `options`. Returns 0, or -1 with errno. */
 int spawn_prepare(struct spawn_environment *environment, const struct supervisor_options *options);
 
+/* Adds NAME=VALUE, which is borrowed. Call it at most once, before the first start. */
+void spawn_add_variable(struct spawn_environment *environment, char *variable);
+
 /* With --warm, CMD runs before its variables are known. Writes them into the file that it has inherited, each with its NUL, for
  * `leasehold wait-turn -- PROGRAM`. */
 void spawn_publish(const struct spawn_environment *environment, const struct supervisor_start *start);

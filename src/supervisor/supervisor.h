@@ -43,6 +43,11 @@ enum { TURN_VARIABLES_MAX = 4096 };
 /* So long before kill_at the keeper begins to freeze the work. If that fails, it can still kill it in time. */
 #define SUPERVISOR_FREEZE_LEAD_NS (SUPERVISOR_FREEZE_ADVANCE_NS + SUPERVISOR_KILL_LEAD_NS + SUPERVISOR_FREEZE_MAX_NS)
 
+/* From the end of the preStop hook to the stop signal. A signal that the hook has sent to the reaper must reach CMD first. */
+#define SUPERVISOR_HOOK_GAP_NS (50 * NS_PER_MS)
+/* The time to stop after a hook that has used up the grace period. The kubelet gives the same. */
+#define SUPERVISOR_AFTER_HOOK_NS (2 * NS_PER_S)
+
 struct supervisor_options {
     char *const *argv;          /* CMD and its arguments, then NULL; borrowed for the whole run */
     const char *path;           /* path of CMD from supervisor_check_command(); borrowed for the whole run */
@@ -63,6 +68,8 @@ struct supervisor_options {
     bool cleans_as_leader;      /* the first cleanup waits for START: until then, another run may work on this machine */
     char *const *cleanup;       /* --cleanup: a program and its arguments, then NULL; it runs after the work. NULL: none */
     int64_t cleanup_timeout_ns; /* --cleanup-timeout. kill_at must leave so much time before the lease expires */
+    char *const *hook;          /* the preStop hook: a program and its arguments, then NULL. See `runs_hook` in message.h */
+    char *hook_variable;        /* NAME=VALUE, which only the hook gets */
     int64_t restart_pause_ns;   /* pause before keeper and elector are restarted; doubles with each restart, up to 16 times this */
     /* Returns a descriptor for keeper, elector and CMD to inherit, or -1 for none. The reaper calls this function with `user` of
      * supervisor_run() each time before it starts keeper and elector, and then closes its own copy. So the file stays open until the last

@@ -149,6 +149,15 @@ static void clean_up(struct fake_keeper *k)
     give_grace(k, k->options->cleanup_timeout_ns);
 }
 
+static void run_hook(struct fake_keeper *k)
+{
+    int64_t end_ns = after_ms(k, k->program->hook_ms);
+    k->hooks++;
+    k->hook_until = time_min(k->grace_at, end_ns + SUPERVISOR_HOOK_GAP_NS);
+    if (k->program->hook_ends_it)
+        plan_end(k, end_ns, k->program->descendants_ms, 0);
+}
+
 static void end_term(struct fake_keeper *k)
 {
     enum supervisor_outcome outcome = k->outcome ? k->outcome : SUPERVISOR_STOPPED;
@@ -177,6 +186,8 @@ static void send_answers(struct fake_keeper *k, unsigned orders)
 static void set_grace(struct fake_keeper *k, unsigned orders)
 {
     const struct supervisor_options *o = k->options;
+    if (orders & KEEPER_GRACE_LEAST)
+        k->grace_at = time_max(k->grace_at, k->now_ns + SUPERVISOR_AFTER_HOOK_NS);
     if (orders & KEEPER_GRACE_STOP)
         give_grace(k, supervisor_stop_grace_ns(o, k->asked, o->warm && !k->had_turn));
     if (orders & KEEPER_GRACE_DRAIN)
@@ -198,6 +209,7 @@ static unsigned step(struct fake_keeper *k, enum keeper_event event)
     k->ending = keeper_ending(k->ending, cell.ending);
 
     if (cell.orders & KEEPER_SIGNAL_CMD) {
+        k->signals++;
         check_reach(k);
         plan_end(k, after_ms(k, k->process.is_executed ? k->program->stop_ms : 0), k->program->descendants_ms, SIGTERM);
     }
@@ -215,6 +227,8 @@ static unsigned step(struct fake_keeper *k, enum keeper_event event)
         k->process.is_frozen = false;
     send_answers(k, cell.orders);
     set_grace(k, cell.orders);
+    if (cell.orders & KEEPER_RUN_HOOK)
+        run_hook(k);
 
     if (k->state == KEEPER_RELEASING && k->elector_done)
         step(k, KEEPER_ELECTOR_DONE);
@@ -279,7 +293,14 @@ static void on_stop(struct fake_keeper *k, const struct supervisor_message *m)
         on_deadline(k, m->kill_at_boot_ns, 0);
     if (m->grace_ns > 0)
         give_grace(k, m->grace_ns);
-    step(k, is_loss ? KEEPER_LOSS : KEEPER_REQUEST);
+
+    bool runs_hook = m->runs_hook && k->state == KEEPER_RUNNING;
+    if (runs_hook && is_loss)
+        give_grace(k, k->options->stop_timeout_ns);
+    if (runs_hook)
+        step(k, KEEPER_HOOK_DUE);
+    else
+        step(k, is_loss ? KEEPER_LOSS : KEEPER_REQUEST);
 }
 
 static void on_resume(struct fake_keeper *k, const struct supervisor_message *m)
@@ -373,6 +394,8 @@ static void expire(struct fake_keeper *k)
 {
     if (keeper_states_has_deadline(k->state))
         expire_deadlines(k);
+    if (k->state == KEEPER_HOOKING && k->now_ns >= time_min(k->hook_until, k->try_at))
+        step(k, KEEPER_HOOK_OVER);
     if (k->now_ns >= k->grace_at) {
         k->grace_at = INT64_MAX;
         k->lost = k->lost || k->state == KEEPER_PAUSED;

@@ -14,6 +14,8 @@ struct program {
     int stop_ms;        /* from the stop signal to its end */
     int descendants_ms; /* so long its descendants outlive it, unless they are killed */
     int cleanup_ms;     /* of the command of --cleanup */
+    int hook_ms;        /* of the preStop hook */
+    bool hook_ends_it;  /* it exits when the hook ends */
     bool exits;         /* by itself, with `status`, when it has worked for `work_ms` */
     int work_ms, status;
     bool is_never_ready, fails_readiness, fails_liveness, fails_check;
@@ -53,6 +55,8 @@ struct fake_keeper {
     int64_t works_since_ns;
     int starts;      /* how often work has begun */
     int cleanups;    /* how often the command of --cleanup has begun */
+    int hooks;       /* how often the preStop hook has begun */
+    int signals;     /* how often CMD has got the stop signal */
     bool had_turn;   /* this CMD is the leader's, and not one that prepares itself */
     bool was_frozen; /* it has ended in a pause, so that its lease may be over */
     bool has_announced, has_read_turn;
@@ -66,7 +70,7 @@ struct fake_keeper {
     struct supervisor_start start;
     struct supervisor_message turn;
     uint64_t term, spent_term;
-    int64_t latest_exec, kill_at, stop_at, try_at, grace_at;
+    int64_t latest_exec, kill_at, stop_at, try_at, grace_at, hook_until;
 
     bool executed, cleans, lost, asked, has_result, has_reported_refusal, elector_done;
     int wait_status, elector_status;

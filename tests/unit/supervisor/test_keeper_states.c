@@ -11,27 +11,29 @@
 #include "supervisor/keeper_states.h"
 
 /* One letter a state, as in the golden rows below. */
-static const char letters[KEEPER_STATES + 1] = "WSRPLKDQCTEF";
+static const char letters[KEEPER_STATES + 1] = "WSRPHLKDQCTEF";
 
-static const char *const state_names[KEEPER_STATES] = { "waiting",  "starting",     "running",  "paused",        "losing",    "killing",
-                                                        "draining", "killing last", "cleaning", "cleaning last", "releasing", "finished" };
+static const char *const state_names[KEEPER_STATES] = { "waiting",       "starting",  "running",  "paused",       "hooking",
+                                                        "losing",        "killing",   "draining", "killing last", "cleaning",
+                                                        "cleaning last", "releasing", "finished" };
 
 /* The next state, or a dot if the event is ignored. Rows are states, columns are events:
  * start, exec ok, exec late, exec error, cmd exited, tree gone, ... once, cleanup due, request, loss, loss now, term over, grace over, kill
- * at, asked, asked again, elector done, elector lost, parent lost, pause, frozen, not frozen, resume. */
+ * at, asked, asked again, elector done, elector lost, parent lost, pause, frozen, not frozen, resume, hook due, hook over. */
 static const char *const next_states[KEEPER_STATES] = {
-    /* waiting      */ "S......C......EEFFE....",
-    /* starting     */ "SRKQDEETLLKL.KDQDDQL...",
-    /* running      */ "R...DEETLLKL.KDQDDQP...",
-    /* paused       */ "P...QEETKKK.KKQQQQQPPLR",
-    /* losing       */ "L..QLWEC.LKLKKDQDDQL...",
-    /* killing      */ "K....WEC......QQQQQ....",
-    /* draining     */ "D..QDEET.DQDQQDQDDQD...",
-    /* killing last */ "Q....EET......QQQQ.....",
-    /* cleaning     */ "C....WE.....K.TTTTT....",
-    /* cleaning last*/ "T....EE.....Q.TTTT.....",
-    /* releasing    */ "E...........F.EFFF.....",
-    /* finished     */ "F......................",
+    /* waiting      */ "S......C......EEFFE......",
+    /* starting     */ "SRKQDEETLLKL.KDQDDQL.....",
+    /* running      */ "R...DEETLLKL.KDQDDQP...H.",
+    /* paused       */ "P...QEETKKK.KKQQQQQPPLR..",
+    /* hooking      */ "H...LWEC.LKLKKDQDDQL....L",
+    /* losing       */ "L..QLWEC.LKLKKDQDDQL.....",
+    /* killing      */ "K....WEC......QQQQQ......",
+    /* draining     */ "D..QDEET.DQDQQDQDDQD.....",
+    /* killing last */ "Q....EET......QQQQ.......",
+    /* cleaning     */ "C....WE.....K.TTTTT......",
+    /* cleaning last*/ "T....EE.....Q.TTTT.......",
+    /* releasing    */ "E...........F.EFFF.......",
+    /* finished     */ "F........................",
 };
 
 static void every_state_and_event_is_listed(void **unused)
@@ -176,8 +178,10 @@ static void a_stop_has_an_end(void **unused)
             struct keeper_cell cell = keeper_cell(state, event);
             bool asked = cell.next == KEEPER_LOSING || cell.next == KEEPER_DRAINING;
             bool before = state == KEEPER_LOSING || state == KEEPER_DRAINING;
+            if (cell.next == KEEPER_HOOKING && state != KEEPER_HOOKING)
+                assert_true(cell.orders & KEEPER_GRACE_DRAIN);
             if (asked && !before) {
-                assert_true(cell.orders & (KEEPER_GRACE_STOP | KEEPER_GRACE_DRAIN));
+                assert_true(cell.orders & (state == KEEPER_HOOKING ? KEEPER_GRACE_LEAST : KEEPER_GRACE_STOP | KEEPER_GRACE_DRAIN));
                 assert_true(cell.orders & (KEEPER_SIGNAL_CMD | KEEPER_SIGNAL_REST));
             }
             if (cell.next == KEEPER_RELEASING && state != KEEPER_RELEASING)
