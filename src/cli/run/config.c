@@ -165,6 +165,14 @@ static bool read_vitals(struct run_config *c, const struct arguments *a, char me
     return true;
 }
 
+/* Under the kubelet, too, a hook that cannot run does not keep the worker from starting. */
+static void read_pre_stop(struct run_config *c)
+{
+    const char *text = getenv(PRE_STOP_VARIABLE);
+    if (text && text[0] && !vital_spec_read_hook(text, &c->pre_stop, c->pre_stop_fault))
+        vital_spec_free(&c->pre_stop);
+}
+
 /* The heirs of a job are other starts, which stay only with --rerun. flags_rules.c has the warning. */
 static bool keep_short_lease_for_job(struct run_config *c, const struct arguments *a, char message[FLAGS_MESSAGE_MAX])
 {
@@ -273,6 +281,7 @@ int run_config_read(const struct arguments *a, struct run_config *ret, char mess
     }
     ret->options->traits.kills_work = true;
     take_unchecked(ret, a);
+    read_pre_stop(ret);
 
     if (!read_groups(ret, a, message) || !check_names(ret, message) || !reserve_cleanup(ret, a, message))
         return LEASEHOLD_ERR_OPTION;
@@ -301,6 +310,7 @@ void run_config_free(struct run_config *c)
     free(c->one_of);
     for (enum vital_kind kind = 0; kind < VITALS; kind++)
         vital_spec_free(&c->vitals[kind]);
+    vital_spec_free(&c->pre_stop);
     leasehold_options_unref(c->options);
     *c = (struct run_config){ .options = NULL };
 }

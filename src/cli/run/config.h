@@ -67,7 +67,7 @@ struct run_config {
      * expiry"). */
     int64_t half_deadline_ns;
 
-    struct supervisor_options supervisor; /* without `path`, `as`, `cleanup` and the functions */
+    struct supervisor_options supervisor; /* without `path`, `as`, `cleanup`, the hook and the functions */
     const char *run_as, *cleanup;
     bool announces; /* --warm-announces */
 
@@ -77,6 +77,9 @@ struct run_config {
     struct vital_spec vitals[VITALS]; /* owned: the probes of the worker */
     struct rollout_settings rollout;  /* revision "": no --revision */
 
+    struct vital_spec pre_stop;             /* owned: the hook in PRE_STOP_VARIABLE */
+    char pre_stop_fault[FLAGS_MESSAGE_MAX]; /* why that variable is ignored; "": it is not */
+
     struct once_every once_every; /* without the times of this start; interval_us 0: no --once-every */
     int skipped_status;
 
@@ -85,7 +88,7 @@ struct run_config {
     int verbose;
 };
 
-/* Reads arguments whose command has run_flags. Prints nothing, and uses no file, socket or clock.
+/* Reads arguments whose command has run_flags, and PRE_STOP_VARIABLE. Prints nothing, and uses no file, socket or clock.
  *
  * Returns 0, or a message about the first error and its kind: LEASEHOLD_ERR_SETTINGS if options_election() rejects the settings,
  * LEASEHOLD_ERR_MEMORY if they cannot be copied, else LEASEHOLD_ERR_OPTION. After an error, *ret keeps what was read before it. The groups

@@ -194,6 +194,8 @@ static struct supervisor_message new_stop_order(const struct elector *x, int rea
     if (x->lease_set.urgency != LEASE_SET_ON_REQUEST)
         return m;
 
+    m.runs_hook = x->config->pre_stop.action != VITAL_NONE && x->work == WORK_RUNNING;
+
     /* A worker that hangs needs no time to finish its work. */
     if (x->hangs) {
         m.reason = SUPERVISOR_REASON_CHECK_FAILED;

@@ -9,6 +9,7 @@
 
 #include "base/environment.h"
 #include "cli/output/log.h"
+#include "cli/run/vital_spec.h"
 #include "settings/options.h"
 
 /* What shells use if PATH is not set. */
@@ -42,8 +43,9 @@ static bool worker_can_call_us(const struct supervisor_options *options, char me
 
 bool run_environment_prepare(const struct supervisor_options *options)
 {
-    char message[MESSAGE_MAX], secrets[SETTINGS][SETTING_VARIABLE_MAX], *changes[PROBES + SETTINGS + 2];
+    char message[MESSAGE_MAX], secrets[SETTINGS][SETTING_VARIABLE_MAX], *changes[PROBES + SETTINGS + 3];
     size_t count = 0;
+    changes[count++] = PRE_STOP_VARIABLE;
     for (int i = 0; options->in_application && i < PROBES; i++)
         changes[count++] = (char *)(uintptr_t)probe_variables[i];
     for (int i = 0; options->as && i < SETTINGS; i++)

@@ -8,6 +8,8 @@
 
 /* Changes our environment, which CMD, the command of --check and credential plugins inherit. Call it before there are other threads.
  *
+ * Removes the variable of the preStop hook.
+ *
  * With --run-as, removes the secret settings, such as LEASEHOLD_TOKEN: a worker of another user must not get our rights.
  *
  * With --warm, adds the folder of this program to the end of PATH. Otherwise a script with `token=$(leasehold wait-turn); exec work` would

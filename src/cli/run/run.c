@@ -17,6 +17,7 @@
 #include "cli/daemon/check.h"
 #include "cli/run/environment.h"
 #include "cli/run/once_every_log.h"
+#include "cli/run/vital_attempt.h"
 #include "io/now.h"
 #include "cli/daemon/status_file.h"
 #include "cli/output/log.h"
@@ -187,6 +188,25 @@ static int find_programs(const struct run_config *c, struct supervisor_options *
     return code;
 }
 
+/* Returns false after printing an error. */
+static bool prepare_hook(const struct run_config *c, struct supervisor_options *s)
+{
+    static char *const program[] = { "/proc/self/exe", VITAL_HOOK_COMMAND, NULL };
+    static char *variable; /* lives as long as the process */
+    if (c->pre_stop_fault[0])
+        cli_log("run", "%s", c->pre_stop_fault);
+    if (c->pre_stop.action == VITAL_NONE)
+        return true;
+
+    if (asprintf(&variable, PRE_STOP_VARIABLE "=%s", c->pre_stop.text) < 0) {
+        cli_log("run", "out of memory");
+        return false;
+    }
+    s->hook = program;
+    s->hook_variable = variable;
+    return true;
+}
+
 /* The next two functions run in the process that the user started. */
 static void log_message(void *user, const char *message)
 {
@@ -256,7 +276,7 @@ static int run(struct run *r)
     if (c->verbose)
         log_meaning(&c->election);
 
-    if (!run_environment_prepare(&s))
+    if (!prepare_hook(c, &s) || !run_environment_prepare(&s))
         return SUPERVISOR_EXIT_FAILURE;
     prepare_options(r);
 

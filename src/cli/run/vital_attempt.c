@@ -11,6 +11,7 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "base/environment.h"
 #include "base/openssl.h"
 #include "cli/daemon/check.h"
 #include "io/now.h"
@@ -19,6 +20,7 @@
 
 enum { BODY_MAX = 10 << 10, REQUESTS_MAX = 10 };                        /* those of the kubelet */
 #define USER_AGENT "kube-probe/1.0 leasehold/" LEASEHOLD_VERSION_STRING /* applications recognise probes by its beginning */
+#define HOOK_USER_AGENT "kube-lifecycle/1.0 leasehold/" LEASEHOLD_VERSION_STRING
 
 /* ---- httpGet and tcpSocket ---- */
 
@@ -167,7 +169,7 @@ static void set_options(struct vital_request *r)
     curl_easy_setopt(easy, CURLOPT_PROXY, "");
     curl_easy_setopt(easy, CURLOPT_HTTPHEADER, r->headers);
     curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 1L); /* libcurl ignores our "Connection: close" unless the server repeats it */
-    curl_easy_setopt(easy, CURLOPT_USERAGENT, USER_AGENT);
+    curl_easy_setopt(easy, CURLOPT_USERAGENT, r->spec->is_hook ? HOOK_USER_AGENT : USER_AGENT);
     curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 0L);
     curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 0L);
     curl_easy_setopt(easy, CURLOPT_CAINFO, NULL);
@@ -293,4 +295,28 @@ void vital_attempt_main(char **words)
     if (result == VITAL_UNKNOWN)
         dprintf(out, "?");
     _exit(result == VITAL_SUCCESS ? EXIT_OK : EXIT_FAILED);
+}
+
+void vital_attempt_hook_main(void)
+{
+    const char *text = getenv(PRE_STOP_VARIABLE);
+    char message[FLAGS_MESSAGE_MAX];
+    struct vital_spec spec;
+    if (!text || !vital_spec_read_hook(text, &spec, message))
+        _exit(EXIT_USAGE);
+    char **variables = environment_with((char *[]){ PRE_STOP_VARIABLE, NULL });
+    if (variables)
+        environ = variables;
+
+    /* stdin and stdout belong to CMD. */
+    int null = open("/dev/null", O_RDWR | O_CLOEXEC);
+    if (null >= 0) {
+        dup2(null, STDIN_FILENO);
+        dup2(null, STDOUT_FILENO);
+    }
+
+    if (spec.action == VITAL_HTTP)
+        _exit(use_network(&spec) == VITAL_SUCCESS ? EXIT_OK : EXIT_FAILED);
+    execute(&spec, NULL);
+    _exit(EXIT_FAILED);
 }

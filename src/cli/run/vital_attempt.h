@@ -8,11 +8,16 @@
 #include "cli/run/vital_spec.h"
 
 #define VITAL_ATTEMPT_COMMAND "__probe"
+#define VITAL_HOOK_COMMAND "__pre-stop"
 #define VITAL_ATTEMPT_VARIABLE "_LEASEHOLD_PROBE"
 
 /* `words`: KIND, perhaps the user of an exec probe, then NULL. Exits with 0 after a success. Otherwise the last line on stderr has the
  * reason. Writes to stdout only if the attempt could not be started. */
 void vital_attempt_main(char **words) __attribute__((noreturn));
+
+/* Runs the hook in PRE_STOP_VARIABLE. The keeper starts it as `leasehold __pre-stop`, with the user and the variables of the worker. Exits
+ * with 0 after a success. */
+void vital_attempt_hook_main(void) __attribute__((noreturn));
 
 /* An attempt of httpGet or tcpSocket in the calling process. It starts no thread and never blocks, unless its host needs a lookup. */
 struct vital_request;

@@ -168,17 +168,38 @@ static bool read_object(struct vital_spec *s, enum vital_kind kind, char why[FLA
     return true;
 }
 
+static const struct vital_spec defaults = {
+    .period_s = 10, .timeout_s = 1, .success_threshold = 1, .failure_threshold = 3, .scheme = "HTTP", .host = "127.0.0.1", .path = "/"
+};
+
 bool vital_spec_read(enum vital_kind kind, const char *text, struct vital_spec *ret, char message[FLAGS_MESSAGE_MAX])
 {
-    static const struct vital_spec none, defaults = {
-        .period_s = 10, .timeout_s = 1, .success_threshold = 1, .failure_threshold = 3, .scheme = "HTTP", .host = "127.0.0.1", .path = "/"
-    };
+    static const struct vital_spec none;
     char why[FLAGS_MESSAGE_MAX];
     *ret = text ? defaults : none;
     ret->text = text;
     if (text && !read_object(ret, kind, why))
         return flags_error(message, "--%s-probe: %s", vital_spec_names[kind], why);
     return true;
+}
+
+static bool read_hook(struct vital_spec *s, char why[FLAGS_MESSAGE_MAX])
+{
+    s->object = without_unset(json_loads(s->text, JSON_REJECT_DUPLICATES, NULL));
+    json_t *exec = json_object_get(s->object, "exec"), *http = json_object_get(s->object, "httpGet");
+    if (json_object_size(s->object) != 1 || !(exec || http))
+        return flags_error(why, "it must be a JSON object with either exec or httpGet");
+    return exec ? read_exec(s, without_unset(exec), why) : read_http(s, without_unset(http), why);
+}
+
+bool vital_spec_read_hook(const char *text, struct vital_spec *ret, char message[FLAGS_MESSAGE_MAX])
+{
+    char why[FLAGS_MESSAGE_MAX];
+    *ret = defaults;
+    ret->text = text;
+    ret->is_hook = true;
+    ret->timeout_s = INT32_MAX; /* the keeper limits it to the grace period */
+    return read_hook(ret, why) || flags_error(message, "handovers skip the preStop hook in " PRE_STOP_VARIABLE ": %s", why);
 }
 
 void vital_spec_free(struct vital_spec *s)

@@ -15,6 +15,9 @@ enum vital_kind { VITAL_STARTUP = 0, VITAL_LIVENESS, VITAL_READINESS, VITALS };
 enum vital_action { VITAL_NONE = 0, VITAL_HTTP, VITAL_TCP, VITAL_EXEC };
 enum { VITAL_HOST_MAX = 253 };
 
+/* A preStop hook is read like a probe. It is no option, since `inject` must be able to pass it to an image that does not know it. */
+#define PRE_STOP_VARIABLE "LEASEHOLD_PRE_STOP"
+
 extern const char *const vital_spec_names[VITALS];
 
 /* All zero: there is no such probe. */
@@ -23,6 +26,7 @@ struct vital_spec {
     int delay_s, period_s, timeout_s;
     int success_threshold, failure_threshold;
     int grace_s; /* 0: not set */
+    bool is_hook;
 
     const char *text; /* borrowed */
     json_t *object;   /* owned; the next fields point into it */
@@ -35,6 +39,8 @@ struct vital_spec {
 /* Reads the JSON in `text`, which is NULL if there is no such probe. Returns true, or false with a message. Call vital_spec_free() in any
  * case. */
 bool vital_spec_read(enum vital_kind kind, const char *text, struct vital_spec *ret, char message[FLAGS_MESSAGE_MAX]);
+/* The same for the value of PRE_STOP_VARIABLE. */
+bool vital_spec_read_hook(const char *text, struct vital_spec *ret, char message[FLAGS_MESSAGE_MAX]);
 void vital_spec_free(struct vital_spec *s);
 
 #endif

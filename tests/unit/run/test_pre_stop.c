@@ -1,0 +1,347 @@
+/* When the preStop hook runs, and what it may delay, in virtual time (stage.h). tests/e2e/cli_pre_stop.py has its real processes. */
+#include <setjmp.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+#include <leasehold/testing.h>
+
+#include "stage.h"
+
+enum { S = 1000, AT_ONCE_MS = 3 * STAGE_STEP_MS, PATIENCE_MS = 120 * S, HOOK_MS = 3 * S, ENDLESS_MS = 1000 * S, AFTER_HOOK_MS = 2 * S };
+
+#define EXPECT(condition) STAGE_EXPECT(&stage, condition)
+#define AWAIT(condition)                                                                                                                   \
+    do {                                                                                                                                   \
+        for (int ms = 0; ms < PATIENCE_MS && !(condition); ms += STAGE_STEP_MS)                                                            \
+            pass(STAGE_STEP_MS);                                                                                                           \
+        EXPECT(condition);                                                                                                                 \
+    } while (0)
+#define TIMES " --lease-duration 15s --stop-timeout 4s --drain-timeout 20s"
+#define LIVENESS "--liveness-probe {\"exec\":{\"command\":[\"p\"]},\"periodSeconds\":1"
+
+static struct stage stage;
+static struct copy *const a = &stage.copies[0], *const b = &stage.copies[1];
+static bool has_hook;
+
+static int open_stage(void **state)
+{
+    (void)state;
+    stage = (struct stage){ .seed = 0 };
+    stage_open(&stage);
+    has_hook = true;
+    return 0;
+}
+
+static int close_stage(void **state)
+{
+    (void)state;
+    stage_close(&stage);
+    return 0;
+}
+
+static void begin_anew(void)
+{
+    close_stage(NULL);
+    open_stage(NULL);
+}
+
+static void pass(int ms)
+{
+    stage_run(&stage, ms);
+}
+
+static bool works(const struct copy *copy)
+{
+    return fake_keeper_works(&copy->keeper);
+}
+
+static void start(struct copy *copy, const char *options)
+{
+    char words[COMMAND_LINE_MAX];
+    snprintf(words, sizeof words, "g" TIMES " %s", options);
+    copy_configure(&stage, copy, copy == a ? "a" : "b", words);
+    copy->line.config.pre_stop.action = has_hook ? VITAL_EXEC : VITAL_NONE;
+    copy_launch(copy);
+}
+
+/* `a` leads. */
+static void start_two(const char *options, struct program program)
+{
+    a->program = program;
+    start(a, options);
+    AWAIT(works(a));
+    start(b, options);
+    pass(10 * S);
+}
+
+static void begin_handover(void)
+{
+    leasehold_group_resign(a->elector.leading, LEASEHOLD_FOREVER);
+    pass(STAGE_STEP_MS);
+}
+
+static void expect_hook_and_then_signal(void)
+{
+    AWAIT(a->keeper.hooks == 1);
+    pass(HOOK_MS - AT_ONCE_MS);
+    EXPECT(works(a) && a->keeper.signals == 0);
+    pass(2 * AT_ONCE_MS);
+    EXPECT(!works(a) && a->keeper.signals == 1 && a->keeper.hooks == 1);
+    AWAIT(works(b));
+    EXPECT(b->keeper.hooks == 0);
+}
+
+/* ---- stops without the hook ---- */
+
+static void without_a_hook_a_handover_signals_at_once(void **state)
+{
+    (void)state;
+    has_hook = false;
+    start_two("", (struct program){ .hook_ms = HOOK_MS });
+    begin_handover();
+    EXPECT(a->keeper.hooks == 0 && a->keeper.signals == 1);
+}
+
+static void the_kubelet_has_run_the_hook_before_its_term(void **state)
+{
+    (void)state;
+    start_two("", (struct program){ .hook_ms = HOOK_MS, .stop_ms = S });
+    copy_terminate(a);
+    EXPECT(a->keeper.signals == 1);
+    begin_handover();
+    AWAIT(works(b));
+    EXPECT(a->keeper.hooks == 0 && a->keeper.signals == 1);
+}
+
+static void an_outage_runs_no_hook(void **state)
+{
+    (void)state;
+    start_two("", (struct program){ .hook_ms = HOOK_MS });
+    stage_hang(&stage, true);
+    AWAIT(!works(a));
+    EXPECT(a->keeper.hooks == 0 && a->keeper.signals == 1);
+}
+
+/* The elector knows of this loss before the keeper does. */
+static void a_loss_runs_no_hook(void **state)
+{
+    (void)state;
+    start_two("", (struct program){ .hook_ms = HOOK_MS });
+    a->is_keeper_stalled = true;
+    stage_hang(&stage, true);
+    AWAIT(a->elector.work == WORK_STOPPING);
+    struct supervisor_message m = { .kind = SUPERVISOR_MESSAGE_NONE };
+    while (mailbox_take(&a->keeper.in, &m) && m.kind != SUPERVISOR_STOP)
+        ;
+    EXPECT(m.kind == SUPERVISOR_STOP && !m.runs_hook);
+}
+
+static void a_program_on_standby_gets_no_hook(void **state)
+{
+    (void)state;
+    start_two("--warm", (struct program){ .hook_ms = HOOK_MS });
+    copy_terminate(b);
+    AWAIT(!b->runs);
+    EXPECT(b->keeper.hooks == 0);
+}
+
+/* ---- the causes of a planned stop ---- */
+
+static void it_runs_before_a_transfer(void **state)
+{
+    static const char *const options[] = { "", "--warm", "--on-outage pause", "--cleanup c", "--once" };
+    (void)state;
+    for (size_t i = 0; i < sizeof options / sizeof *options; i++) {
+        begin_anew();
+        stage.about = options[i];
+        start_two(options[i], (struct program){ .hook_ms = HOOK_MS });
+        stage_request_handover(&stage, "g", "b");
+        expect_hook_and_then_signal();
+    }
+}
+
+static void it_runs_once_for_both_leases_of_slot_0(void **state)
+{
+    (void)state;
+    start_two("--slots 1", (struct program){ .hook_ms = HOOK_MS });
+    begin_handover();
+    expect_hook_and_then_signal();
+}
+
+static void expect_hook_before_takeover(const char *of_a, const char *of_b)
+{
+    a->program.hook_ms = HOOK_MS;
+    start(a, of_a);
+    pass(20 * S);
+    start(b, of_b);
+    expect_hook_and_then_signal();
+}
+
+static void it_runs_before_a_trial(void **state)
+{
+    (void)state;
+    expect_hook_before_takeover("--revision old", "--revision new");
+}
+
+static void it_runs_before_a_higher_priority_leads(void **state)
+{
+    (void)state;
+    expect_hook_before_takeover("", "--priority 10");
+}
+
+static void it_runs_after_a_failed_probe(void **state)
+{
+    (void)state;
+    start_two(LIVENESS "}", (struct program){ .hook_ms = HOOK_MS });
+    a->program.fails_liveness = true;
+    expect_hook_and_then_signal();
+    EXPECT(!a->runs && a->exit_code == EXIT_FAILED);
+}
+
+static void it_runs_after_a_failed_check(void **state)
+{
+    (void)state;
+    start_two("--check c", (struct program){ .hook_ms = HOOK_MS });
+    a->program.fails_check = true;
+    expect_hook_and_then_signal();
+}
+
+static void it_runs_in_each_term(void **state)
+{
+    (void)state;
+    start_two("", (struct program){ .hook_ms = HOOK_MS });
+    for (int term = 1; term <= 2; term++) {
+        stage_request_handover(&stage, "g", "b");
+        AWAIT(works(b));
+        EXPECT(a->keeper.hooks == term);
+        pass(10 * S);
+        stage_request_handover(&stage, "g", "a");
+        AWAIT(works(a));
+        pass(10 * S);
+    }
+}
+
+/* ---- its time ---- */
+
+static void expect_kill_after(int ms)
+{
+    pass(ms - AT_ONCE_MS);
+    EXPECT(works(a) && a->keeper.signals == 1);
+    pass(2 * AT_ONCE_MS);
+    EXPECT(!works(a));
+}
+
+static void it_counts_against_the_grace_period(void **state)
+{
+    (void)state;
+    start_two("", (struct program){ .hook_ms = 12 * S, .stop_ms = ENDLESS_MS });
+    begin_handover();
+    expect_kill_after(20 * S);
+}
+
+/* The lease is renewed meanwhile. */
+static void a_hook_that_hangs_leaves_two_seconds(void **state)
+{
+    (void)state;
+    start_two("", (struct program){ .hook_ms = ENDLESS_MS, .stop_ms = ENDLESS_MS });
+    begin_handover();
+    pass(20 * S - AT_ONCE_MS);
+    EXPECT(a->keeper.signals == 0);
+    expect_kill_after(AT_ONCE_MS + AFTER_HOOK_MS);
+}
+
+static void the_grace_period_of_a_probe_limits_it(void **state)
+{
+    (void)state;
+    start_two(LIVENESS ",\"terminationGracePeriodSeconds\":5}", (struct program){ .hook_ms = ENDLESS_MS, .stop_ms = ENDLESS_MS });
+    a->program.fails_liveness = true;
+    AWAIT(a->keeper.hooks == 1);
+    expect_kill_after(5 * S + AFTER_HOOK_MS);
+}
+
+/* ---- events during the hook ---- */
+
+static void begin_endless_hook(const char *options, int stop_ms)
+{
+    start_two(options, (struct program){ .hook_ms = ENDLESS_MS, .stop_ms = stop_ms });
+    begin_handover();
+    pass(S);
+    EXPECT(a->keeper.hooks == 1 && a->keeper.signals == 0);
+}
+
+static void a_hook_that_ends_the_worker_does_not_end_the_run(void **state)
+{
+    (void)state;
+    start_two("", (struct program){ .hook_ms = S, .hook_ends_it = true, .descendants_ms = S });
+    begin_handover();
+    AWAIT(works(b));
+    pass(10 * S);
+    EXPECT(a->runs && a->keeper.signals == 0);
+}
+
+static void an_outage_leaves_the_whole_stop_timeout(void **state)
+{
+    static const char *const options[] = { "", "--on-outage pause" };
+    (void)state;
+    for (size_t i = 0; i < 2 * sizeof options / sizeof *options; i++) {
+        begin_anew();
+        stage.about = options[i / 2];
+        begin_endless_hook(options[i / 2], 4 * S - 2 * AT_ONCE_MS);
+        a->is_cut_from_server = true;
+        a->is_elector_stalled = i % 2 == 1;
+        AWAIT(!works(a));
+        EXPECT(a->keeper.signals == 1 && a->keeper.outcome == SUPERVISOR_STOPPED);
+        AWAIT(works(b));
+    }
+}
+
+static void a_takeover_kills_at_once(void **state)
+{
+    (void)state;
+    begin_endless_hook("", ENDLESS_MS);
+    stage.has_foreign_writes = true;
+    leasehold_testing_lose(a->elector.leading);
+    pass(AT_ONCE_MS);
+    EXPECT(!works(a) && a->keeper.signals == 0);
+}
+
+static void the_term_of_the_kubelet_is_passed_on_at_once(void **state)
+{
+    (void)state;
+    begin_endless_hook("", S);
+    copy_terminate(a);
+    EXPECT(a->keeper.signals == 1);
+    pass(S + AT_ONCE_MS);
+    EXPECT(!a->runs && a->exit_code == 128 + SIGTERM && works(b));
+}
+
+#define STORY(name) cmocka_unit_test_setup_teardown(name, open_stage, close_stage)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        STORY(without_a_hook_a_handover_signals_at_once),
+        STORY(the_kubelet_has_run_the_hook_before_its_term),
+        STORY(an_outage_runs_no_hook),
+        STORY(a_loss_runs_no_hook),
+        STORY(a_program_on_standby_gets_no_hook),
+        STORY(it_runs_before_a_transfer),
+        STORY(it_runs_once_for_both_leases_of_slot_0),
+        STORY(it_runs_before_a_trial),
+        STORY(it_runs_before_a_higher_priority_leads),
+        STORY(it_runs_after_a_failed_probe),
+        STORY(it_runs_after_a_failed_check),
+        STORY(it_runs_in_each_term),
+        STORY(it_counts_against_the_grace_period),
+        STORY(a_hook_that_hangs_leaves_two_seconds),
+        STORY(the_grace_period_of_a_probe_limits_it),
+        STORY(a_hook_that_ends_the_worker_does_not_end_the_run),
+        STORY(an_outage_leaves_the_whole_stop_timeout),
+        STORY(a_takeover_kills_at_once),
+        STORY(the_term_of_the_kubelet_is_passed_on_at_once),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
