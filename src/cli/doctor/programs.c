@@ -132,6 +132,17 @@ static void examine_stop_signal(const struct doctor_run *run, struct doctor_repo
         doctor_find(r, DOCTOR_OK, STOP_SIGNAL_CHECK, "no --stop-signal is set, so Leasehold stops the worker with TERM");
 }
 
+void doctor_examine_hook(const struct doctor_run *run, struct doctor_report *r)
+{
+    const struct run_config *c = &run->config;
+    char path[PATH_MAX], message[MESSAGE_MAX];
+    const char *program = json_string_value(json_array_get(c->pre_stop.command, 0));
+    if (c->pre_stop_fault[0])
+        doctor_find(r, DOCTOR_WARN, "command", "%s", c->pre_stop_fault);
+    else if (program && supervisor_check_command(program, path, sizeof path, message, sizeof message) != 0 && !may_be_on_volume(program))
+        doctor_find(r, DOCTOR_WARN, "command", "the preStop hook would fail: %s", message);
+}
+
 void doctor_examine_command(const struct doctor_run *run, const char *command, struct doctor_report *r)
 {
     char path[PATH_MAX], message[MESSAGE_MAX];
