@@ -53,6 +53,12 @@ static json_t *to_json(json_t *node)
     return copy;
 }
 
+/* Returns 0 if the container has no such port. */
+static json_int_t port_named(const struct inject *j, const char *name)
+{
+    return tree_number(tree_find(tree_get(j->container, "ports"), "name", name), "containerPort", 0);
+}
+
 static void resolve_address(struct inject *j, const char *field, json_t *action)
 {
     const char *name = tree_text(action, "port");
@@ -60,7 +66,7 @@ static void resolve_address(struct inject *j, const char *field, json_t *action)
         tree_set(action, "host", json_string(POD_ADDRESS));
     if (!name[0])
         return;
-    json_int_t number = tree_number(tree_find(tree_get(j->container, "ports"), "name", name), "containerPort", 0);
+    json_int_t number = port_named(j, name);
     if (number == 0)
         inject_refuse(j, "the %s of %s names the port '%s', which its container lacks: write the number", field, j->name, name);
     tree_set(action, "port", json_integer(number ? number : 1)); /* so that the caller reports no second error */
@@ -147,6 +153,20 @@ void inject_take_probes(struct inject *j)
             take_probe(j, kinds[i].field, kinds[i].option, probe);
         json_decref(probe);
     }
+}
+
+json_t *inject_hook_text(struct inject *j, json_t *hook)
+{
+    struct buffer b = { .size = 0 };
+    json_t *copy = to_json(hook);
+    const char *port = tree_text(copy, "httpGet.port");
+    bool is_good = !port[0] || port_named(j, port) != 0;
+    if (is_good) {
+        resolve_address(j, "preStop hook", tree_get(copy, "httpGet"));
+        is_good = json_dump_callback(copy, append_escaped, &b, JSON_COMPACT | JSON_SORT_KEYS) == 0;
+    }
+    json_decref(copy);
+    return is_good ? json_stringn(b.text, b.size) : NULL;
 }
 
 /* True if the JSON of a probe has a `pgrep -f` or `ps | grep` whose pattern, as far as it is plain, occurs in the command line. */
