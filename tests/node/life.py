@@ -25,6 +25,7 @@ import live_pod
 import migrations
 import outlive
 import pod_name
+import pre_stop
 import stranded
 import switches
 import updates
@@ -372,7 +373,7 @@ def all_stories() -> dict[str, Story]:
         return {test.__name__: test for test in tests}
     return {**by_name(LONG_TESTS), **by_name(laptop.TESTS), **by_name(updates.TESTS), **chart.stories(), **clients.stories(), **by_name(live_pod.TESTS),
             **by_name(migrations.TESTS), **by_name(installer.TESTS), **by_name(pod_name.TESTS), **by_name(stranded.TESTS), **by_name(switches.TESTS),
-            **by_name(image_settings.TESTS), **by_name(TESTS), **outlive.stories()}
+            **by_name(image_settings.TESTS), **by_name(pre_stop.TESTS), **by_name(TESTS), **outlive.stories()}
 
 
 def named(stories: list[Played], *beginnings: str) -> list[Played]:

@@ -1,0 +1,243 @@
+"""The preStop hook: how `inject` passes it on, and its real processes under `run`. tests/unit/run/test_pre_stop.c says when it runs."""
+import json
+import os
+import pathlib
+import re
+import signal
+import time
+
+import pytest
+from e2e.cli_inject import IMAGE, call, inject
+from e2e.cli_inject_behaviour import deployment
+from e2e.cli_world import LEASEHOLD, LONG_FOR_RESIGN, Workers, strange_server
+from support.candidate import run_command
+from support.process import alone, is_alive, name_of, tree_of, wait_for, whole_lines
+
+VARIABLE = "LEASEHOLD_PRE_STOP"
+WORKER = ("sh", "-c", """trap "echo QUIT >>log" QUIT; trap "echo TERM >>log; exit" TERM
+env >variables; echo $$ >worker; echo started >>log; while :; do sleep 0.05; done""")
+# Its second process has left the process group, and ignores the stop signal.
+HANGS = "setsid sh -c 'trap \"\" TERM; echo $$ >>hooks; exec sleep 1000' & echo $$ >>hooks; exec sleep 1000"
+
+
+def command(*words):
+    return {"exec": {"command": words}}
+
+
+def script(text):
+    return command("sh", "-c", text)
+
+
+# ---- inject ----
+
+def with_hook(hook, **container):
+    return deployment(lifecycle={"preStop": hook}, **container)
+
+
+def passed(output):
+    """The hook as `run` gets it from the kubelet, or None."""
+    found = re.findall(rf"name: {VARIABLE}\s+value: (.*)", output)
+    if not found:
+        return None
+    (text,) = found
+    text = json.loads(text) if text[0] == '"' else text[1:-1].replace("''", "'")
+    return json.loads(re.sub(r"\$\$|\$\(\w+\)", lambda one: "$" if one[0] == "$$" else f"<{one[0][2:-1]}>", text))
+
+
+@pytest.mark.parametrize("hook", [
+    {"sleep": {"seconds": 5}}, {"tcpSocket": {"port": 80}}, {}, command(), command("sleep", "5"), command("/bin/sleep", "5"),
+    command("/bin/busybox", "sleep", "5"), script("sleep 5"), script(" /bin/sleep 0.5;\n"), script('exec sleep "${DELAY:-5}"'),
+    command("/usr/bin/env", "bash", "-e", "-c", "sleep $DELAY"),
+], ids=json.dumps)
+def test_a_hook_without_effect_is_not_passed(hook):
+    done = call(IMAGE, text=with_hook(hook))
+    assert passed(done.stdout) is None, "handovers would wait for it"
+    assert (done.returncode, done.stderr) == (0, call(IMAGE, text=deployment()).stderr)
+
+
+@pytest.mark.parametrize("hook", [
+    command("save"), command("go-to-sleep", "5"), command("app", "-c", "sleep 5"), command("sh", "sleep 5"), script("sleep 5 && save"),
+    script("sleep 5; save"), script("sleep 5\nsave"), script("save;/bin/sleep 5"), script("sleep $(save)"), script("sleep `save`"),
+    script("sleeper"), script("echo $$ $(OWN) $$(OWN) $OWN ${OWN} \"'\\"),
+], ids=json.dumps)
+def test_a_command_is_passed_literally(hook):
+    done = call(IMAGE, text=with_hook(hook, env=[{"name": "OWN", "value": "x"}]))
+    assert passed(done.stdout) == json.loads(json.dumps(hook))
+    assert "preStop:" in done.stdout
+    assert "pre-stop" not in done.stdout, "an older image would reject an option"
+    assert "in each handover" in done.stderr
+
+    again = call(IMAGE, text=done.stdout)
+    assert again.stdout == done.stdout
+    assert "preStop" not in again.stderr
+
+
+def test_a_request_gets_the_address_of_the_pod_and_the_number_of_its_port():
+    output = inject(text=with_hook({"httpGet": {"port": "admin", "path": "/$(A)"}}, ports=[{"name": "admin", "containerPort": 81}],
+                                   env=[{"name": VARIABLE, "value": "{}"}]))
+    assert passed(output) == {"httpGet": {"host": "<LEASEHOLD_POD_IP>", "port": 81, "path": "/$(A)"}}
+    assert output.index("name: LEASEHOLD_POD_IP") < output.index(f"name: {VARIABLE}")
+
+
+@pytest.mark.parametrize("hook", [{"httpGet": {"port": "missing"}}, script("x" * 32768)], ids=["port", "size"])
+def test_a_hook_that_cannot_be_passed_is_only_warned_of(hook):
+    done = call(IMAGE, text=with_hook(hook))
+    assert (done.returncode, passed(done.stdout)) == (0, None)
+    assert "handovers skip the preStop hook" in done.stderr
+
+
+def test_a_second_pass_follows_the_hook():
+    output = inject(text=with_hook(command("save")))
+    assert passed(inject(text=output.replace("- save\n", "- flush\n"))) == {"exec": {"command": ["flush"]}}
+    assert passed(inject(text=output.replace("- save\n", "- sleep\n"))) is None, "the old hook stays"
+    assert passed(inject(text=output.replace("preStop:", "other:"))) is None, "the removed hook stays"
+
+
+def test_a_second_pass_adds_the_variable_and_says_so():
+    done = call(IMAGE, text=inject(text=with_hook(command("sleep"))).replace("- sleep\n", "- save\n"))
+    assert passed(done.stdout) == {"exec": {"command": ["save"]}}
+    assert "in each handover" in done.stderr
+
+
+@pytest.mark.parametrize("value", [{"value": ""}, {}], ids=["written", "as the server returns it"])
+def test_an_empty_variable_stays(value):
+    done = call(IMAGE, text=with_hook(command("save"), env=[{"name": VARIABLE, **value}]))
+    assert (done.stdout.count(VARIABLE), done.stdout.count("save"), "preStop" in done.stderr) == (1, 1, False)
+
+
+# ---- run ----
+
+class Hook(Workers):
+    def lead(self, hook, *flags, prefix=()):
+        text = hook if isinstance(hook, str) else json.dumps(hook)
+        words = run_command(LEASEHOLD, "g", "a", self.folder, *LONG_FOR_RESIGN, "--drain-timeout=10m", *flags, worker=WORKER)
+        with open(self.folder / "stderr", "w") as stderr, open(self.folder / "stdout", "w") as stdout:
+            self.process = self.start_candidate("a", [*prefix, *words], env={**self.environment, VARIABLE: text}, cwd=self.folder,
+                                                stdout=stdout, stderr=stderr).process
+        if prefix:  # unshare ignores TERM
+            self.addCleanup(self.process.kill)
+        wait_for(lambda: self.lines("log"), lambda: f"the worker: {self.said()}")
+
+    def lines(self, name):
+        return whole_lines(self.folder / name)
+
+    def said(self):
+        return (self.folder / "stderr").read_text()
+
+    def resign(self):
+        self.spawn(LEASEHOLD, "resign", "g")
+
+    def await_release(self):
+        wait_for(lambda: not self.lease("g")["spec"].get("holderIdentity"), lambda: f"the release: {self.said()}")
+
+    def hand_over(self):
+        """Returns what worker and hook have noted."""
+        self.resign()
+        self.await_release()
+        self.take_over("g")
+        wait_for(lambda: "standing by" in self.said() or self.process.poll() is not None, self.said)
+        self.assertIsNone(self.process.poll(), "the run has ended")
+        return self.lines("log")[1:]
+
+    def begin_hanging_hook(self, *flags):
+        self.lead(script(HANGS), *flags)
+        self.resign()
+        wait_for(lambda: len(self.lines("hooks")) == 2, "the hook")
+        return [int(pid) for pid in self.lines("hooks")]
+
+    def test_it_runs_before_the_stop_signal(self):
+        self.lead(script("sleep 0.5; env >its; echo output; echo hook >>log"))
+        self.assertEqual(self.hand_over(), ["hook", "TERM"])
+        self.assertEqual(self.lines("its").count("LEASEHOLD_GROUP=g"), 1)
+        self.assertEqual([line for line in self.lines("variables") + self.lines("its") if VARIABLE in line], [])
+        self.assertEqual(self.lines("stdout"), [])
+        self.assertRegex(self.said(), "(?s)running the preStop hook.*stopping the worker: leadership is handed over")
+
+    def test_term_runs_no_hook(self):
+        self.lead(script("echo hook >>log"))
+        self.process.terminate()
+        wait_for(lambda: self.process.poll() is not None, "the end")
+        self.assertEqual(self.lines("log"), ["started", "TERM"])
+
+    def test_a_request_may_take_longer_than_that_of_a_probe(self):
+        def answer(handler):
+            time.sleep(1.5)  # a probe has 1 s
+            with open(self.folder / "log", "a") as log:
+                print(handler.path, handler.headers["User-Agent"].split("/")[0], handler.headers["Key"], file=log)
+            handler.say(200, "text/plain", b"")
+
+        server = strange_server(answer)
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        self.lead({"httpGet": {"port": server.server_port, "path": "/drain", "httpHeaders": [{"name": "Key", "value": "k"}]}})
+        self.assertEqual(self.hand_over(), ["/drain kube-lifecycle k", "TERM"])
+        self.assertNotIn("failed", self.said())
+
+    def test_a_failure_is_logged(self):
+        self.lead(command("no-such-program"))
+        self.assertEqual(self.hand_over(), ["TERM"])
+        wait_for(lambda: re.search("(?s)cannot run no-such-program.*the preStop hook failed: exit status 1", self.said()), self.said)
+
+    def test_a_bad_variable_does_not_keep_the_worker_from_starting(self):
+        self.lead({"tcpSocket": {"port": 1}})
+        self.assertEqual(self.hand_over(), ["TERM"])
+        self.assertIn("handovers skip the preStop hook", self.said())
+
+    def test_an_empty_variable_is_no_hook(self):
+        self.lead("")
+        self.assertEqual(self.hand_over(), ["TERM"])
+        self.assertNotIn("preStop", self.said())
+
+    def test_doctor_warns(self):
+        for text, words in (("{", "handovers skip the preStop hook"), (json.dumps(command("no-such-program")), "the preStop hook would fail")):
+            self.lead(text)
+            self.assertRegex(self.leasehold("doctor", "--pid", self.process.pid).stdout, f"warn .*{words}")
+            self.process.terminate()
+            self.process.wait()
+            (self.folder / "log").unlink()
+
+    def test_it_ends_with_the_worker(self):
+        self.lead(script("trap '' TERM; sleep 1000 & kill $(cat worker); wait"))
+        self.assertEqual(self.hand_over(), ["TERM"])
+
+    def test_its_own_signal_to_run_goes_to_the_worker(self):
+        self.lead(script("kill -QUIT $(cat run); until grep -q QUIT log; do sleep 0.05; done; kill -TERM $(cat run); sleep 1000"))
+        (self.folder / "run").write_text(str(self.process.pid))
+        self.assertEqual(self.hand_over(), ["QUIT", "TERM"])
+
+    @pytest.mark.skipif(os.getuid() != 0 or not alone(), reason="needs root, and namespaces")
+    def test_a_signal_to_pid_1_goes_to_the_worker(self):
+        self.lead(script("sh -c 'kill -TERM 1'; sleep 1000"), prefix=alone())
+        self.assertEqual(self.hand_over(), ["TERM"])
+
+    @pytest.mark.skipif(os.getuid() != 0 or not alone(), reason="needs root, and namespaces")
+    def test_the_term_of_the_kubelet_still_ends_the_run(self):
+        self.lead(script("echo $$ >>hooks; sleep 1000"), prefix=alone())
+        self.resign()
+        wait_for(lambda: self.lines("hooks"), "the hook")
+        os.kill(int(pathlib.Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text()), signal.SIGTERM)
+        wait_for(lambda: self.process.poll() is not None, "the end")
+        self.assertEqual(self.lines("log"), ["started", "TERM"])
+
+    @pytest.mark.skipif(os.getuid() != 0 or not alone(), reason="needs root, and namespaces")
+    def test_it_has_the_user_of_the_worker(self):
+        self.folder.chmod(0o777)
+        self.lead(script("id -u >>log"), "--run-as=1234:1234")
+        self.assertEqual(self.hand_over(), ["1234", "TERM"])
+
+    @pytest.mark.timed(long_lease=True)
+    def test_no_process_of_a_hanging_hook_outlives_the_release(self):
+        hooks = self.begin_hanging_hook("--drain-timeout=2s")
+        self.await_release()
+        self.assertEqual((self.lines("log"), list(filter(is_alive, hooks))), (["started", "TERM"], []))
+        self.assertIn("the preStop hook has not ended in time", self.said())
+
+    def test_a_takeover_kills_it(self):
+        hooks = self.begin_hanging_hook()
+        self.take_over("g")
+        wait_for(lambda: not any(map(is_alive, hooks)), "the death of the hook")
+
+    def test_it_dies_with_the_keeper(self):
+        hooks = self.begin_hanging_hook()
+        os.kill(next(pid for pid in tree_of(self.process.pid) if name_of(pid) == "keeper"), signal.SIGKILL)
+        wait_for(lambda: not any(map(is_alive, hooks)), "the death of the hook")
