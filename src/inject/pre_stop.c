@@ -66,12 +66,7 @@ static bool has_effect(json_t *hook)
 void inject_pass_pre_stop(struct inject *j)
 {
     json_t *hook = tree_get(j->container, "lifecycle.preStop"), *env = tree_get(j->container, "env");
-    json_t *present = tree_find(env, "name", HOOK_VARIABLE);
-    bool is_switched_off = present && tree_is(present, "value", "") && !tree_get(present, "valueFrom");
-    if (is_switched_off)
-        return;
-
-    bool was_passed = present && j->was_wrapped;
+    bool was_passed = j->was_wrapped && tree_find(env, "name", HOOK_VARIABLE);
     json_t *text = has_effect(hook) ? inject_hook_text(j, hook) : NULL;
     if (!text || !was_passed) /* a new one must follow the variable to which it refers */
         tree_remove(env, HOOK_VARIABLE);

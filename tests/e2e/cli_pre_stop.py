@@ -14,6 +14,7 @@ from support.candidate import run_command
 from support.process import alone, is_alive, name_of, tree_of, wait_for, whole_lines
 
 VARIABLE = "LEASEHOLD_PRE_STOP"
+MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs" / "reference" / "supervisor.md"
 WORKER = ("sh", "-c", """trap "echo QUIT >>log" QUIT; trap "echo TERM >>log; exit" TERM
 env >variables; echo $$ >worker; echo started >>log; while :; do sleep 0.05; done""")
 # Its second process has left the process group, and ignores the stop signal.
@@ -99,12 +100,6 @@ def test_a_second_pass_adds_the_variable_and_says_so():
     assert "in each handover" in done.stderr
 
 
-@pytest.mark.parametrize("value", [{"value": ""}, {}], ids=["written", "as the server returns it"])
-def test_an_empty_variable_stays(value):
-    done = call(IMAGE, text=with_hook(command("save"), env=[{"name": VARIABLE, **value}]))
-    assert (done.stdout.count(VARIABLE), done.stdout.count("save"), "preStop" in done.stderr) == (1, 1, False)
-
-
 # ---- run ----
 
 class Hook(Workers):
@@ -144,6 +139,11 @@ class Hook(Workers):
         self.resign()
         wait_for(lambda: len(self.lines("hooks")) == 2, "the hook")
         return [int(pid) for pid in self.lines("hooks")]
+
+    def test_the_manuals_line_leaves_it_to_the_kubelet(self):
+        (line,) = re.findall(r"`(\[ -z [^`]*exit 0)`", MANUAL.read_text())
+        self.lead(script(f"{line}; echo hook >>log"))
+        self.assertEqual(self.hand_over(), ["TERM"])
 
     def test_it_runs_before_the_stop_signal(self):
         self.lead(script("sleep 0.5; env >its; echo output; echo hook >>log"))

@@ -184,7 +184,7 @@ GATE = "/dev/shm/end"
 # New Pods have the revision of the leader, so they need no trial. Otherwise the old leader would hand over before its Pod ends.
 PROVEN = {"name": "LEASEHOLD_POD_REVISION", "value": "proven"}
 DRAINS = {"name": "WORKER", "value": "--ignore-term"}
-ONLY_BY_KUBELET = {"name": "LEASEHOLD_PRE_STOP", "value": ""}  # the hook holds deleted Pods, and must not hold a handover
+ONLY_BY_KUBELET = '[ -z "$LEASEHOLD_FENCING_TOKEN" ] || exit 0'  # the hook holds deleted Pods, and must not hold a handover
 
 
 class Injected:
@@ -193,7 +193,7 @@ class Injected:
     def __init__(self, place: Place, variable: Object, *options: str) -> None:
         self.place, self.variable, self.options = place, variable, options
         self.old: dict[str, int] = {}  # the process of each Pod
-        hook = {"preStop": {"exec": {"command": ["sh", "-c", f"until [ -e {GATE} ]; do sleep 0.3; done"]}}}
+        hook = {"preStop": {"exec": {"command": ["sh", "-c", f"{ONLY_BY_KUBELET}; until [ -e {GATE} ]; do sleep 0.3; done"]}}}
         done = self.inject(lifecycle=hook)
         place.shell(*re.findall(r"^  (.*)", done.stderr, re.MULTILINE))
         place.kubectl("apply", "-f", "-", stdin=done.stdout)
@@ -202,7 +202,7 @@ class Injected:
     def inject(self, **fields: object) -> subprocess.CompletedProcess[str]:
         labels = {"app": "reports"}
         container = {"name": "reports", "image": "reports-worker:1.0", "command": ["reports-worker"], "resources": {"requests": {"cpu": "10m"}},
-                     "volumeMounts": [{"name": "data", "mountPath": "/data"}], "env": [self.variable, ONLY_BY_KUBELET], **fields}
+                     "volumeMounts": [{"name": "data", "mountPath": "/data"}], "env": [self.variable], **fields}
         pod = {"containers": [container], "volumes": [{"name": "data", "hostPath": {"path": str(self.place.data)}}], "terminationGracePeriodSeconds": 300}
         objects = [{"apiVersion": "v1", "kind": "Service", "metadata": {"name": NAME}, "spec": {"selector": labels, "ports": [{"port": 80}]}},
                    {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "reports"},
