@@ -136,7 +136,6 @@ struct election_settings menu_settings(struct prng *random, bool shared)
         return s;
     election_settings_complete(&s);
     s.work_is_killed = sets[i].stop_ms == 0; /* as in `leasehold run` */
-    s.learned_stop_max_ns = s.work_is_killed ? s.stop_timeout_ns : 0;
     BUG_UNLESS(election_settings_check(&s, NULL) == 0);
     return s;
 }

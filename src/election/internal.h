@@ -150,7 +150,7 @@ void term_end(struct election *e, leasehold_time now, enum election_reason reaso
 /* Asks to resign or to close. */
 void term_leave(struct election *e, leasehold_time now, enum election_goal goal, struct election_update *update);
 void term_work_stopped(struct election *e, leasehold_time now, uint64_t term, struct election_update *update);
-void term_work_paused(struct election *e, leasehold_time now, uint64_t term, struct election_update *update);
+void term_work_paused(struct election *e, uint64_t term, struct election_update *update);
 void term_released(struct election *e, leasehold_time now, struct election_update *update);
 
 static inline bool must_stay_missing(const struct election *e)

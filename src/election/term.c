@@ -5,9 +5,6 @@
 
 #define TO(state) (1U << (state))
 
-/* Reserved for stopping the work beside what it has needed: its processes may get little of the CPU next time. */
-enum { STOP_LEAST_NS = 400 * NS_PER_MS };
-
 static const unsigned next_states[ELECTION_STATES] = {
     [ELECTION_NEW] = TO(ELECTION_OBSERVER) | TO(ELECTION_CANDIDATE) | TO(ELECTION_CLOSED),
     [ELECTION_OBSERVER] = TO(ELECTION_CLOSED),
@@ -93,41 +90,23 @@ void term_renewed(struct election *e, leasehold_time now, struct election_update
     e->requests.was_late = !term_renews(e) && (is_late || e->requests.was_late);
 }
 
-static void stop(struct election *e, leasehold_time now, enum election_state next, enum election_reason reason,
-                 struct election_update *update)
+static void stop(struct election *e, enum election_state next, enum election_reason reason, struct election_update *update)
 {
-    if (e->state == ELECTION_LEADER)
-        e->term.stopping_since_ns = now.boot_ns;
     state_change(e, next);
     e->term.reason = reason;
     update->stop_work = true;
 }
 
-static void demand_kill(struct election *e, struct election_update *update)
-{
-    e->term.stopping_since_ns = 0;
-    update->must_kill = true;
-}
-
-/* The next work will probably need as long to stop as the slowest one so far, and gets twice that time. */
-static void learn_stop(struct election *e, leasehold_time now)
-{
-    if (e->term.stopping_since_ns == 0 || e->settings.learned_stop_max_ns == 0)
-        return;
-    e->term.longest_stop_ns = time_max(e->term.longest_stop_ns, now.boot_ns - e->term.stopping_since_ns);
-    e->settings.stop_timeout_ns = time_min(time_sum(2 * e->term.longest_stop_ns, STOP_LEAST_NS), e->settings.learned_stop_max_ns);
-}
-
 void term_end(struct election *e, leasehold_time now, enum election_reason reason, struct election_update *update)
 {
-    stop(e, now, ELECTION_STOPPING, reason, update);
+    stop(e, ELECTION_STOPPING, reason, update);
     if (reason != ELECTION_REASON_LOST)
         return;
 
     /* Another candidate may already lead. So the work gets no time to stop: it is killed now. */
     e->term.stop_at = time_earlier(e->term.stop_at, now);
     e->term.kill_at = time_earlier(e->term.kill_at, now);
-    demand_kill(e, update);
+    update->must_kill = true;
 }
 
 /* With --outlive no candidate creates a deleted lock, and all wait for a lease on a new one. So work that is already stopping may use the
@@ -190,10 +169,10 @@ static void release(struct election *e, leasehold_time now)
 }
 
 /* Frozen work cannot stop by itself, so it is killed. */
-static void kill_frozen(struct election *e, leasehold_time now, struct election_update *update)
+static void kill_frozen(struct election *e, struct election_update *update)
 {
-    stop(e, now, ELECTION_STOPPING, e->goal == ELECTION_TO_CLOSE ? ELECTION_REASON_CLOSED : ELECTION_REASON_RESIGNED, update);
-    demand_kill(e, update);
+    stop(e, ELECTION_STOPPING, e->goal == ELECTION_TO_CLOSE ? ELECTION_REASON_CLOSED : ELECTION_REASON_RESIGNED, update);
+    update->must_kill = true;
 }
 
 void term_leave(struct election *e, leasehold_time now, enum election_goal goal, struct election_update *update)
@@ -202,9 +181,9 @@ void term_leave(struct election *e, leasehold_time now, enum election_goal goal,
         e->goal = goal;
 
     if (e->state == ELECTION_LEADER) {
-        stop(e, now, ELECTION_FINISHING, goal == ELECTION_TO_CLOSE ? ELECTION_REASON_CLOSED : ELECTION_REASON_RESIGNED, update);
+        stop(e, ELECTION_FINISHING, goal == ELECTION_TO_CLOSE ? ELECTION_REASON_CLOSED : ELECTION_REASON_RESIGNED, update);
     } else if (e->state == ELECTION_PAUSED) {
-        kill_frozen(e, now, update);
+        kill_frozen(e, update);
     } else if (e->state == ELECTION_CANDIDATE) {
         release(e, now);
     } else if (goal == ELECTION_TO_CLOSE && (e->state == ELECTION_NEW || e->state == ELECTION_OBSERVER)) {
@@ -218,11 +197,9 @@ void term_work_stopped(struct election *e, leasehold_time now, uint64_t term, st
     if (term != e->term.number || !election_has_work(e))
         return;
 
-    if (e->state != ELECTION_LEADER) {
-        learn_stop(e, now);
-    } else {
+    if (e->state == ELECTION_LEADER) {
         /* The work has ended by itself, so we do not need the lock now. Let another candidate lead: the work may be unable to run here. */
-        stop(e, now, ELECTION_FINISHING, ELECTION_REASON_WORK_ENDED, update);
+        stop(e, ELECTION_FINISHING, ELECTION_REASON_WORK_ENDED, update);
         e->goal = ELECTION_TO_RESIGN;
         e->leaving.hold_off_ns = e->settings.retry_period_ns;
     }
@@ -236,7 +213,7 @@ void term_work_stopped(struct election *e, leasehold_time now, uint64_t term, st
         e->requests.need = ELECTION_READ_HINTED;
 }
 
-void term_work_paused(struct election *e, leasehold_time now, uint64_t term, struct election_update *update)
+void term_work_paused(struct election *e, uint64_t term, struct election_update *update)
 {
     bool expired = e->state == ELECTION_STOPPING && e->term.reason == ELECTION_REASON_RENEW_DEADLINE;
     if (term != e->term.number)
@@ -246,7 +223,7 @@ void term_work_paused(struct election *e, leasehold_time now, uint64_t term, str
         update->resumed = true;
         update->token = e->term.token;
     } else if (e->state == ELECTION_FINISHING || (expired && e->goal != ELECTION_TO_LEAD)) {
-        kill_frozen(e, now, update);
+        kill_frozen(e, update);
     } else if (expired) {
         state_change(e, ELECTION_PAUSED);
         e->requests.need = ELECTION_READ_MUST; /* another candidate may have acquired the lock since our last renewal */

@@ -180,8 +180,6 @@ static struct election_settings unchecked_with_lease(const leasehold_options *o,
     s.work_is_killed = o->traits.kills_work;
     s.work_is_elsewhere = o->traits.work_is_elsewhere;
     s.long_lease_max_ns = o->traits.long_lease_max_ns;
-    if (o->traits.kills_work && !o->traits.saves_data && !o->values[SETTING_STOP_TIMEOUT].text)
-        s.learned_stop_max_ns = s.stop_timeout_ns;
     if (o->traits.kills_work && !o->values[SETTING_RENEW_INTERVAL].text)
         s.renew_interval_ns = time_min(s.renew_interval_ns, s.retry_period_ns);
     return s;

@@ -57,6 +57,7 @@ enum {
     SETTING_HAS_NO_KEY = 1 << 8,     /* a file of settings cannot set this flag: it may be an application's, which has such a key itself */
     SETTING_TAKES_NO_VALUE = 1 << 9, /* not even =yes or =no */
     SETTING_NAMES_TARGET = 1 << 10,  /* of `inject`, which has only one: a second value is an error */
+    SETTING_IS_IGNORED = 1 << 11,    /* a flag that stored settings may name: it is read, but has no effect, and no help lists it */
 };
 
 enum setting_id {

@@ -14,7 +14,6 @@ struct program_traits {
     /* How its work ends. options_election() derives durations from these. */
     bool kills_work;           /* at kill_at, whatever the work does; so terms may last longer */
     bool pauses_work;          /* it freezes the work in an outage, which needs a Lease */
-    bool saves_data;           /* the time to stop grows with the data, so an earlier stop says nothing about the next one */
     bool drains_with_label;    /* its Pod keeps the label during a requested stop, since no other Pod could serve meanwhile */
     bool unready_if_stranded;  /* a former leader that a lock or its label still names is not ready */
     int64_t cleanup_ns;        /* what it does after the work takes up to this time, and must end before the lease expires */

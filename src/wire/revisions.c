@@ -45,8 +45,7 @@ static bool read_list(const json_t *json, struct revision_list *ret)
         const json_t *item = json_array_get(json, ret->count);
         struct revision *r = &ret->items[ret->count++];
         r->at_ms = json_integer_value(json_object_get(item, "at"));
-        bool has_times = read_number(item, "stopMs", &r->stop_ms) && read_number(item, "startMs", &r->start_ms);
-        if (!read_name(item, r->name) || !has_times || !read_number(item, "trials", &r->trials))
+        if (!read_name(item, r->name) || !read_number(item, "startMs", &r->start_ms) || !read_number(item, "trials", &r->trials))
             return false;
     }
     return json_is_array(json);
@@ -80,8 +79,8 @@ static json_t *pack_list(const struct revision_list *list)
     json_t *json = json_array();
     for (size_t i = 0; i < list->count; i++) {
         const struct revision *r = &list->items[i];
-        json_t *item = json_pack("{s:s, s:o*, s:o*, s:o*, s:o*}", "revision", r->name, "stopMs", unless_zero(r->stop_ms), "startMs",
-                                 unless_zero(r->start_ms), "trials", unless_zero(r->trials), "at", unless_zero(r->at_ms));
+        json_t *item = json_pack("{s:s, s:o*, s:o*, s:o*}", "revision", r->name, "startMs", unless_zero(r->start_ms), "trials",
+                                 unless_zero(r->trials), "at", unless_zero(r->at_ms));
         if (json_array_append_new(json, item) < 0) {
             json_decref(json);
             return NULL;

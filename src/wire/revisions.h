@@ -1,8 +1,10 @@
 /* The note `proofs` (wire/note.h): which revisions of an application have had a healthy worker, and which were tried without that.
  *
  *   {"revision": "c", "nonce": "9c…", "overdue": true,
- *    "proven": [{"revision": "b", "startMs": 900, "stopMs": 12, "at": 1798293600000}],
+ *    "proven": [{"revision": "b", "startMs": 900, "at": 1798293600000}],
  *    "tried": [{"revision": "c", "trials": 2, "at": 1798293601500}]}
+ *
+ * A stored note can also have "stopMs" beside "startMs". It is ignored, and not written again.
  *
  * Here: its text. Not here: what follows from it (service/features/rollout_rule.h). */
 #ifndef LEASEHOLD_WIRE_REVISIONS_H
@@ -22,7 +24,6 @@ enum {
 
 struct revision {
     char name[REVISIONS_NAME_MAX + 1];
-    int stop_ms;  /* if proven: the longest time that its worker has needed to stop; 0: not measured */
     int start_ms; /* if proven: the time that its worker has needed to pass its probes in the trial */
     int trials;   /* if not: how many have begun */
     /* Unix time in milliseconds, by the clock of the holder at that time. If proven: when its worker was last healthy. If not: when its

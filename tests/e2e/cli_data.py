@@ -1,4 +1,5 @@
-"""A worker with a persistent volume keeps its time to stop. tests/unit/run/test_data.c has the times, and unit/inject/test_volumes.c the manifests."""
+"""A worker keeps its time to stop, and `pod-has-data` is read and ignored. tests/unit/run/test_data.c has the times, and
+unit/inject/test_volumes.c the manifests."""
 import json
 import shutil
 import subprocess
@@ -30,28 +31,26 @@ def here(tmp_path):
         yield namespace
 
 
-def test_only_the_variable_differs_from_a_workload_without_data(here):
+def test_a_volume_adds_no_variable(here):
     pod, plain = template_of(here.offline([WITH_DATA])), template_of(here.offline([WITH_CLAIM]))
-    pod["containers"][0]["env"].remove({"name": VARIABLE, "value": "yes"})
     del pod["containers"][0]["volumeMounts"][0]
     assert pod == plain
 
 
 @pytest.mark.parametrize("option", ["--pod-has-data", "--pod-has-data=no"])
-def test_inject_names_the_variable_in_place_of_the_option(here, option):
-    done = here.call([WITH_DATA], "inject", "app.yaml", IMAGE, option)
-    assert (done.returncode, done.stdout) == (2, "")
-    assert VARIABLE in done.stderr
+def test_inject_ignores_the_option(here, option):
+    done, plain = (here.call([WITH_DATA], "inject", "app.yaml", IMAGE, *words) for words in ([option], []))
+    assert (done.returncode, done.stdout) == (0, plain.stdout)
 
 
-def test_the_pod_of_preflight_has_the_variable_without_the_volume(here):
+def test_the_pod_of_preflight_has_neither_the_variable_nor_the_volume(here):
     done = here.call([WITH_DATA, CLAIM], "preflight", "app.yaml", IMAGE)
-    assert fixed_variables(of_kind("Pod", yaml.safe_load_all(done.stdout))["spec"])[VARIABLE] == "yes"
+    assert VARIABLE not in fixed_variables(of_kind("Pod", yaml.safe_load_all(done.stdout))["spec"])
     assert "persistentVolumeClaim" not in done.stdout
 
 
 @pytest.mark.parametrize(("one", "value"), [
-    (WITH_DATA, "yes"),
+    (WITH_DATA, None),
     (workload(container={"env": [{"name": VARIABLE, "value": "yes"}]}), "yes"),
     (workload(container={"env": [{"name": VARIABLE, "value": "no"}]}), "no"),
 ])
@@ -60,7 +59,7 @@ def test_both_steps_keep_the_value_if_the_input_comes_from_the_cluster(here, one
         here.run(one)
         objects, _ = step(here, [one], "--replicas=3", "--shared-volumes")
         one = of_kind("Deployment", objects)
-        assert (one["spec"]["replicas"], fixed_variables(template_of(objects))[VARIABLE]) == (replicas, value)
+        assert (one["spec"]["replicas"], fixed_variables(template_of(objects)).get(VARIABLE)) == (replicas, value)
 
 
 class Variable(Workers):
@@ -69,6 +68,17 @@ class Variable(Workers):
             done = self.leasehold(*words, env={**self.environment, VARIABLE: "logs"})
             self.assertNotEqual(done.returncode, 0)
             self.assertIn(f"{VARIABLE} is 'logs', but must be yes or no", done.stderr)
+
+    def test_the_option_the_variable_and_the_key_are_ignored(self):
+        (self.folder / "settings").write_text("pod-has-data = yes\n")
+        for words, variables in ((["--pod-has-data"], {}), ([], {VARIABLE: "yes"}), (["--config", self.folder / "settings"], {})):
+            done = self.leasehold("run", "g", *words, "--", "true", env=self.environment | variables)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertNotRegex(done.stderr, "(?i)has.data")
+
+    def test_no_help_lists_the_option(self):
+        for command in ("run", "doctor", "inject", "preflight"):
+            self.assertNotIn("pod-has-data", self.leasehold(command, "--help=all").stdout)
 
     def test_commands_inside_the_worker_are_not_disturbed(self):
         script = '"$0" status g && "$0" run inner -- true'

@@ -42,11 +42,11 @@ class Revisions(Workers):
     def answers(self, name: str, pattern: str, path: str = "/readyz") -> None:
         wait_for(lambda: re.match(pattern, self.get(name, path)), lambda: f"{pattern}\n{self.log(name)}")
 
-    def test_a_new_revision_takes_over_and_learns_the_stop_time(self) -> None:
+    def test_a_new_revision_takes_over_and_stores_no_stop_time(self) -> None:
         self.start_proven("old")
         self.start_proven("new", "--warm", "--check", "true", "--check-interval", "1s", "--check-failures", "60")
         note = json.loads(self.lease("g")["metadata"]["annotations"]["leasehold.dev/proofs"])
-        self.assertIn("stopMs", next(entry for entry in note["proven"] if entry["revision"] == "old"))
+        self.assertNotIn("stopMs", next(entry for entry in note["proven"] if entry["revision"] == "old"))
         status = json.loads(self.leasehold("status", "-o", "json").stdout)
         self.assertCountEqual(status["proven_revisions"], ["new", "old"])
         self.answers("old", "200 ok")

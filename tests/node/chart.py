@@ -6,7 +6,6 @@ from __future__ import annotations
 
 import collections
 import functools
-import json
 import os
 import re
 import subprocess
@@ -20,9 +19,8 @@ from story import Story as Playable
 from support.overlap import most_at_once
 from support.process import wait_for
 
-HANG_S = 11
+HANG_S = 7
 LEASE_S = 15
-QUICK_STOP_MS = 300  # the worker needs a few, unless the machine is busy
 GIVE_UP_S = 30  # Helm's timeout for a broken version; a good one needs less
 SIDES = {"plain": (3, False), "helm3": (3, True), "helm4": (4, True)}  # the version of Helm, and whether Leasehold wraps the application
 TABLE: dict[str, dict[tuple[int, bool], str]] = collections.defaultdict(dict)
@@ -36,12 +34,6 @@ def note(release: Release, event: str, result: str) -> None:
 def summary(release: Release, since: float) -> str:
     at_once = most_at_once(worker for worker in release.workers() if worker.last > since)
     return f"{now() - since:.0f} s, {len(release.startups(since))} started, {at_once} at once, {release.place.gap(since):.1f} s without a worker"
-
-
-def noted_stop_ms(release: Release) -> int:
-    """The newest measurement in the lock, 0 if there is none."""
-    proofs = json.loads(release.place.field(f"lease/{NAME}", r"{.metadata.annotations.leasehold\.dev/proofs}") or "{}")
-    return next((one["stopMs"] for one in proofs.get("proven", ()) if "stopMs" in one), 0)
 
 
 # ---- the events -----------------------------------------------------------------------------------------------------
@@ -188,19 +180,16 @@ def kills(release: Release) -> None:
 
 
 def hang(release: Release) -> Iterator[None]:
-    """The leader has never stopped a worker. Only the revision before has measured how long this takes."""
+    """The worker of a new revision survives a short outage."""
     release.roll_out("1")
-    for startups, version in enumerate("234", 2):
-        good_version(release, version, "a rollout")
-        ensure(len(release.workers()) == startups, release.workers())
-        if noted_stop_ms(release) < QUICK_STOP_MS:
-            break
+    good_version(release, "2", "a rollout")
+    ensure(len(release.workers()) == 2, release.workers())
 
     since = now()
     yield
     release.serving()
     ensure(not release.startups(since), release.workers())
-    note(release, f"the API server hangs for {HANG_S} s", f"no stop; the last took {noted_stop_ms(release)} ms" if release.wrapped else "no stop")
+    note(release, f"the API server hangs for {HANG_S} s", "no stop")
 
 
 def reinstall(release: Release) -> None:
@@ -240,8 +229,8 @@ def stories() -> dict[str, Playable]:
 
 
 def hang_server(node: Node) -> None:
-    """The hang begins just after a renewal. That leaves a busy server two seconds to answer afterwards. A leader that does not know how fast its
-    worker ends would still stop it, after 10.2 s."""
+    """The hang begins just after a renewal. The leader would stop its worker after 10.2 s, which leaves a busy server three seconds to answer
+    afterwards."""
     def renewed() -> object:
         lease = node.lease(NAME, "chart-hang-helm4")
         return lease["spec"].get("renewTime") if lease else None

@@ -23,7 +23,8 @@ struct setting doctor_flags[DOCTOR_FLAGS + 1] = {
 static bool override(struct doctor_run *run, const struct arguments *a, const char *group)
 {
     for (size_t i = 0; i < FLAGS; i++) {
-        if (!a->values[i] && !a->switched_off[i])
+        bool is_given = a->values[i] || a->switched_off[i];
+        if (!is_given || (run_flags[i].traits & SETTING_IS_IGNORED))
             continue;
         if (run->arguments.command->flags != run_flags) {
             cli_log("doctor", "--%s is checked only for `run`, and process %d is none", run_flags[i].name, (int)run->pid);

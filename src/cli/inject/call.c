@@ -70,9 +70,12 @@ static bool read_run_options(const struct arguments *a, json_t *options)
 {
     if (!read_settings(a, options))
         return false;
-    for (size_t i = 0; i < FLAGS; i++)
+    for (size_t i = 0; i < FLAGS; i++) {
+        if (run_flags[i].traits & SETTING_IS_IGNORED)
+            continue;
         if (!pass_on(options, run_flags[i].name, a->switched_off[i] ? "no" : a->values[i], !run_flags[i].placeholder))
             return false;
+    }
     if (tree_get(options, "--outlive") && options_number(a->given, SETTING_OUTLIVE) == 0)
         json_object_set_new(options, "--outlive", json_false());
     bool shows_findings = a->values[FLAG_LIVE] && strcmp(command_name, "preflight") == 0;

@@ -34,7 +34,6 @@ const char *flags_objection_for_pod(const char *name)
         { "config", "the Role and the releaser depend on the settings in that file; give them as options" },
         { "identity local-lock revision", "each Pod gets its own; omit it" },
         { "in-application unready-if-stranded", "inject sets it as a variable; omit it" },
-        { "pod-has-data", "set LEASEHOLD_POD_HAS_DATA to yes or no in the container's env" },
         { "once-every", "Kubernetes would restart the container after each run; use a CronJob" },
     };
     for (size_t i = 0; i < sizeof objections / sizeof *objections; i++)
@@ -45,11 +44,13 @@ const char *flags_objection_for_pod(const char *name)
     return setting && setting->type == SETTING_SECRET ? "its value would be in the manifest; mount a Secret, and name a file" : NULL;
 }
 
-/* False for an option that the command reads only to say why it rejects it. */
-static bool is_offered(const struct command *command, const char *name)
+/* False for an option that the command reads only to ignore it, or to say why it rejects it. */
+static bool is_offered(const struct command *command, const struct setting *option)
 {
-    bool needs_once_every = is_among("rerun force skipped-status", name);
-    return !(command->traits & COMMAND_IS_FOR_POD) || !(needs_once_every || flags_objection_for_pod(name));
+    if (option->traits & SETTING_IS_IGNORED)
+        return false;
+    bool needs_once_every = is_among("rerun force skipped-status", option->name);
+    return !(command->traits & COMMAND_IS_FOR_POD) || !(needs_once_every || flags_objection_for_pod(option->name));
 }
 
 bool flags_needs_value(const struct setting *option)
@@ -85,17 +86,17 @@ size_t flags_list(const struct command *command, const struct setting *ret[OPTIO
 {
     size_t count = 0;
     for (const struct setting *f = command->flags; f && f->name; f++)
-        if (is_offered(command, f->name))
+        if (is_offered(command, f))
             ret[count++] = f;
     if (command->traits & COMMAND_READS_WORDS)
         return count;
 
     for (const struct setting *s = settings_table; s < settings_table + SETTINGS; s++)
-        if (flags_has_setting(command, s) && is_offered(command, s->name))
+        if (flags_has_setting(command, s) && is_offered(command, s))
             ret[count++] = s;
 
     ret[count++] = output_of(command);
-    if (is_offered(command, flags_config.name))
+    if (is_offered(command, &flags_config))
         ret[count++] = &flags_config;
     ret[count++] = &flags_verbose;
     ret[count++] = &flags_help;
@@ -172,7 +173,7 @@ static void print_settings(const struct command *command, enum section section, 
 {
     for (size_t i = 0; i < SETTINGS; i++) {
         const struct setting *s = &settings_table[i];
-        bool is_listed = flags_has_setting(command, s) && is_offered(command, s->name);
+        bool is_listed = flags_has_setting(command, s) && is_offered(command, s);
         if (!is_listed || section_of(s) != section || is_among(command->first, s->name))
             continue;
         fputs(title, stdout);
@@ -267,10 +268,10 @@ void flags_print_help(const struct command *command, bool all)
     }
     fputs(command->first ? "\nMore options:\n" : "", stdout);
     for (const struct setting *f = command->flags; f && f->name; f++)
-        if (is_offered(command, f->name) && !is_among(command->first, f->name))
+        if (is_offered(command, f) && !is_among(command->first, f->name))
             flags_print_flag(f);
     print_settings(command, EVERYDAY, "");
-    if (is_offered(command, flags_config.name))
+    if (is_offered(command, &flags_config))
         flags_print_flag(&flags_config);
     print_settings(command, RARE, "\nFor unusual timing, clocks, or candidates of other projects:\n");
     print_settings(command, SERVER, "\nThe API server and its user; usually the kubeconfig has all of this:\n");

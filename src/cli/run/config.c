@@ -252,7 +252,6 @@ static void take_unchecked(struct run_config *c, const struct arguments *a)
     c->supervisor.allow_new_privs = a->values[FLAG_ALLOW_NEW_PRIVS] != NULL;
     c->supervisor.warm = a->values[FLAG_WARM] != NULL;
     c->announces = a->values[FLAG_WARM_ANNOUNCES] != NULL;
-    c->options->traits.saves_data = a->values[FLAG_POD_HAS_DATA] != NULL;
     c->options->traits.unready_if_stranded = a->values[FLAG_UNREADY_IF_STRANDED] && !c->supervisor.warm;
     c->supervisor.in_application = options_number(a->options, SETTING_IN_APPLICATION) == 1;
     c->run_as = a->values[FLAG_RUN_AS];

@@ -8,7 +8,6 @@ enum {
     US_PER_MS = 1000,
     LONG_AGO_MS = 1,                 /* a Unix time before the creation of any Pod */
     LEARNED_STARTUP_MAX_MS = 600000, /* the default of progressDeadlineSeconds */
-    STOP_RESERVE_MS = 400,           /* as the election adds to the stops that it has measured itself */
     UNREADY_MIN_MS = 4000,           /* the kubelet needs three failed probes, and `inject` sets one each second */
     KUBELET_MAX_MS = 60000,          /* its report may never come: a postStart hook can wait for the worker */
 };
@@ -93,18 +92,13 @@ static void compare_times(struct rollout *r, struct rollout_lock *lock)
         lock->was_tried = true;
 }
 
-static void learn_durations(struct rollout *r, const struct revision_list *proven)
+static void learn_start(struct rollout *r, const struct revision_list *proven)
 {
     const struct revision *own = revisions_find(proven, r->settings.revision);
-    if (own) {
-        r->stop_ms = (int)time_max(r->stop_ms, own->stop_ms);
+    if (own)
         r->start_ms = own->start_ms;
-    } else if (!r->start_ms && proven->count > 0) {
+    else if (!r->start_ms && proven->count > 0)
         r->start_ms = proven->items[0].start_ms;
-    }
-    for (size_t i = proven->count; i-- > 0;)
-        if (proven->items[i].stop_ms)
-            r->former_stop_ms = proven->items[i].stop_ms;
 }
 
 void rollout_see(struct rollout *r, struct rollout_lock *lock, const struct record *record, const struct revisions *note, uint64_t nonce)
@@ -115,7 +109,7 @@ void rollout_see(struct rollout *r, struct rollout_lock *lock, const struct reco
     lock->note = *note;
     complete_times(&lock->note, record, &before);
     compare_times(r, lock);
-    learn_durations(r, &note->proven);
+    learn_start(r, &note->proven);
 
     /* Another trial in between does not show that the older candidates are gone, but one of our revision has looked for them. */
     enum rollout_holder holder = rollout_holder(note, record);
@@ -284,7 +278,6 @@ static void write_proof(const struct rollout *r, struct revision own, int64_t no
 {
     int64_t start_ms = time_max(r->passes_since_ns - r->term_began_ns, 0) / NS_PER_MS;
     own.start_ms = r->is_proven ? r->start_ms : (int)time_min(start_ms, REVISIONS_NUMBER_MAX);
-    own.stop_ms = r->stop_ms;
     if (is_healthy(r, now_ns))
         drop(&note->tried, own.name);
     else
@@ -319,21 +312,6 @@ void rollout_write(const struct rollout *r, const struct rollout_lock *lock, uin
 
     bool has_failed = r->have_others_failed || is_late(r, now_ns) || is_hopeless(r, now_ns);
     note->is_overdue = write->purpose == ELECTION_RENEW && has_failed;
-}
-
-/* ---- the time to stop ---- */
-
-void rollout_stopped(struct rollout *r, int64_t ns)
-{
-    r->stop_ms = (int)time_max(r->stop_ms, time_min(ns / NS_PER_MS + 1, REVISIONS_NUMBER_MAX));
-}
-
-int64_t rollout_stop_timeout_ns(const struct rollout *r, const struct election_settings *s)
-{
-    int64_t stop_ms = r->stop_ms ? r->stop_ms : r->former_stop_ms;
-    if (!stop_ms || !s->learned_stop_max_ns)
-        return s->stop_timeout_ns;
-    return time_min((2 * stop_ms + STOP_RESERVE_MS) * NS_PER_MS, s->learned_stop_max_ns);
 }
 
 void rollout_add_transfer(char command[MESSAGE_MAX], const char *group, const char *to, const char *namespace_, const struct dialect *d,

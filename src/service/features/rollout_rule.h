@@ -65,8 +65,6 @@ struct rollout {
     bool is_proven;        /* it is never reset */
     bool is_superseded;    /* since our proof, another revision was the last to pass a trial */
     int64_t healthy_at_ms; /* the last time of this revision's proof in a note */
-    int stop_ms;           /* the longest stop of this revision; 0: not known */
-    int former_stop_ms;    /* the same for the revision before */
     int start_ms;          /* the start of this revision in its last trial, or else that of the revision before */
 };
 
@@ -137,12 +135,6 @@ bool rollout_serves(const struct rollout *r, int64_t now_ns);
 /* Changes `note` for a write of the election with this nonce. */
 void rollout_write(const struct rollout *r, const struct rollout_lock *lock, uint64_t nonce, const struct election_write *write,
                    int64_t now_ns, struct revisions *note);
-
-/* The worker has needed this long to stop. */
-void rollout_stopped(struct rollout *r, int64_t ns);
-
-/* Returns the stop timeout for the next term. It moves stop_at, and has no effect on kill_at. */
-int64_t rollout_stop_timeout_ns(const struct rollout *r, const struct election_settings *s);
 
 /* Appends the words after `leasehold` of the command that begins a trial on the candidate `to`, quoted for a shell. */
 void rollout_add_transfer(char command[MESSAGE_MAX], const char *group, const char *to, const char *namespace_, const struct dialect *d,

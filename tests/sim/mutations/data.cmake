@@ -1,6 +1,6 @@
-# A worker with a persistent volume keeps its whole time to stop, and any other worker keeps its late stop signal.
-foreach(name learns_a_quick_stop by_default)
+# Each worker keeps its whole time to stop, and what 0.1.14 has stored about that time does no harm.
+foreach(name learns_a_quick_stop option_rejected)
   trace_mutation(data_${name} run data)
 endforeach()
-trace_mutation(data_loses_own_yes inject volumes)
+trace_mutation(data_variable_removed inject volumes)
 trace_mutation(data_read_only_though_false inject volumes)

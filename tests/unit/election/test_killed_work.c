@@ -1,15 +1,14 @@
-/* Traces of a leader whose work is killed in time whatever it does, as that of `leasehold run`: its terms last as long as the work can
- * still be stopped. */
+/* Traces of a leader whose work is killed in time whatever it does, as that of `leasehold run`: its terms last until only the stop timeout
+ * is left. */
 #include "fixture.h"
 
 /* A line of a trace is a sentence. */
 // clang-format off
 
 /* a leads as in LEADER(), and asks again 3.334 s after each renewal. */
-#define LEADER_THAT_LEARNS(identity)                                                                                                       \
+#define LEADER_THAT_KILLS(identity)                                                                                                        \
     STAGE(identity);                                                                                                                       \
     S->e.settings.work_is_killed = true;                                                                                                   \
-    S->e.settings.learned_stop_max_ns = S->e.settings.stop_timeout_ns;                                                                     \
     AT (0) { begins(); watch_stands(); reads_absent(); }                                                                                   \
     AT (0.004) { acknowledged(10); starts_leading(10); }                                                                                   \
     leads_until(10.203) /* 14.203 - 4 */
@@ -22,46 +21,18 @@
     AT (20) { clock_ticks(); asks_write(ELECTION_ACQUIRE, 11); }                                                                           \
     AT (20.004) { acknowledged(12); starts_leading(12); }
 
-static void work_that_stops_soon_may_work_longer(void **state)
+static void work_that_stops_soon_keeps_its_time(void **state)
 {
-    LEADER_THAT_LEARNS("a");
+    LEADER_THAT_KILLS("a");
     STOPS_AND_LEADS_AGAIN(1.1);
-    leads_until(33.603); /* 34.203 less twice 0.1, and 0.4 */
+    leads_until(30.203);
 }
 
 static void work_that_stops_slowly_keeps_its_time(void **state)
 {
-    LEADER_THAT_LEARNS("a");
+    LEADER_THAT_KILLS("a");
     STOPS_AND_LEADS_AGAIN(3);
     leads_until(30.203);
-}
-
-static void the_slowest_stop_counts(void **state)
-{
-    LEADER_THAT_LEARNS("a");
-    STOPS_AND_LEADS_AGAIN(2);
-    leads_until(31.803);
-    AT (21) { resigns_for(0.001); }
-    AT (21.1) { work_stops(); }
-    AT (21.102) { acknowledged(13); }
-    AT (40) { clock_ticks(); asks_write(ELECTION_ACQUIRE, 13); }
-    AT (40.004) { acknowledged(14); leads_until(51.803); }
-}
-
-static void killed_work_shows_nothing(void **state)
-{
-    LEADER_THAT_LEARNS("a");
-    struct record theirs = stage_marked("b", 15, 1);
-    AT (1) { watch_tells(theirs, 11); no_grace(); }
-    AT (1.01) { work_stops(); }
-    assert_int_equal(S->e.settings.stop_timeout_ns, S->e.settings.learned_stop_max_ns);
-}
-
-static void work_that_ends_by_itself_shows_nothing(void **state)
-{
-    LEADER_THAT_LEARNS("a");
-    AT (1) { work_stops(); }
-    assert_int_equal(S->e.settings.stop_timeout_ns, S->e.settings.learned_stop_max_ns);
 }
 
 /* 3.333 s until the first renewal that fails, 2.222 s until it has failed, and the renew deadline. */
@@ -79,11 +50,8 @@ static void the_renew_deadline_counts_from_the_failure(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(work_that_stops_soon_may_work_longer),
+        cmocka_unit_test(work_that_stops_soon_keeps_its_time),
         cmocka_unit_test(work_that_stops_slowly_keeps_its_time),
-        cmocka_unit_test(the_slowest_stop_counts),
-        cmocka_unit_test(killed_work_shows_nothing),
-        cmocka_unit_test(work_that_ends_by_itself_shows_nothing),
         cmocka_unit_test(the_renew_deadline_counts_from_the_failure),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

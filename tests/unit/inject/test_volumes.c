@@ -1,4 +1,5 @@
-/* When inject declares that the worker has data. Each output also goes through a second pass, which must change nothing. */
+/* Which containers write data, and what becomes of the variable that 0.1.14 has set for them. Each output also goes through a second pass,
+ * which must change nothing. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,8 +15,6 @@
 #define CLAIM "persistentVolumeClaim: {claimName: data}"
 #define MOUNT "volumeMounts: [{name: v, mountPath: /data}], "
 #define ENV(pairs) "env: [{name: " NAME ", " pairs "}], "
-#define CONFIG_MAP(name, pairs) "---\n{kind: ConfigMap, metadata: {name: " name "}, data: {" pairs "}}\n"
-#define FROM_A "envFrom: [{configMapRef: {name: a}}], "
 #define ABSENT "(absent)"
 
 enum { TEXT_MAX = 16384 };
@@ -23,10 +22,9 @@ enum { TEXT_MAX = 16384 };
 struct example {
     const char *volume;          /* the source of the volume v; NULL: a claim */
     const char *container, *pod; /* further pairs */
-    const char *beside;          /* further documents */
 };
 
-static const struct inject_request request = { .image = "leasehold", .container = "c" };
+static struct inject_request request = { .container = "c" };
 static struct inject last; /* the latest pass */
 static char output[TEXT_MAX];
 
@@ -78,51 +76,30 @@ static void plan_example(struct example e)
     snprintf(input, sizeof input,
              "{kind: Deployment, apiVersion: apps/v1, metadata: {name: app}, spec: {selector: {matchLabels: &labels {app: a}}, template: "
              "{metadata: {labels: *labels}, spec: {containers: [&c {name: c, image: own, command: [work], %s}], "
-             "volumes: [{name: v, %s}], %s}}}}\n%s",
-             or_empty(e.container), e.volume ? e.volume : CLAIM, or_empty(e.pod), or_empty(e.beside));
+             "volumes: [{name: v, %s}], %s}}}}\n",
+             or_empty(e.container), e.volume ? e.volume : CLAIM, or_empty(e.pod));
+    request.image = "leasehold:0.1.14";
     plan(input);
 }
 
-#define EXPECT(value, ...)                                                                                                                 \
+/* The output never depends on it. */
+#define EXPECT_DATA(writes, ...)                                                                                                           \
     do {                                                                                                                                   \
         plan_example((struct example){ __VA_ARGS__ });                                                                                     \
-        assert_string_equal(finish(), value);                                                                                              \
+        assert_int_equal(inject_writes_data(&last, last.container), writes);                                                               \
+        assert_string_equal(finish(), ABSENT);                                                                                             \
     } while (0)
-
-/* The user edits the output, and converts it again. Takes over `value`. */
-static const char *after_edit(const char *path_in_container, json_t *value)
-{
-    plan(output);
-    tree_set(last.container, path_in_container, value);
-    return finish();
-}
-
-static json_t *no_mount(void)
-{
-    return json_array();
-}
-
-static json_t *one_mount(void)
-{
-    return json_pack("[{ss ss}]", "name", "v", "mountPath", "/data");
-}
-
-static json_t *env_with(const char *value)
-{
-    return json_pack("[{ss ss}]", "name", NAME, "value", value);
-}
 
 static void a_writable_persistent_volume_holds_data(void **state)
 {
     (void)state;
-    EXPECT("yes", .container = MOUNT);
-    assert_null(strstr(output, MARK));
-    EXPECT("yes", .container = MOUNT, .volume = "persistentVolumeClaim: {claimName: data, readOnly: false}");
-    EXPECT("yes", .container = MOUNT, .volume = "nfs: {server: files, path: /}");
-    EXPECT("yes", .container = MOUNT, .volume = "csi: {driver: files}");
-    EXPECT("yes", .container = MOUNT, .volume = "emptyDir: null, " CLAIM);
-    EXPECT("yes", .container = "volumeDevices: [{name: v, devicePath: /dev/data}]");
-    EXPECT("yes", .container = "volumeMounts: [{name: v, mountPath: /a, readOnly: true}, {name: v, mountPath: /b, readOnly: false}]");
+    EXPECT_DATA(true, .container = MOUNT);
+    EXPECT_DATA(true, .container = MOUNT, .volume = "persistentVolumeClaim: {claimName: data, readOnly: false}");
+    EXPECT_DATA(true, .container = MOUNT, .volume = "nfs: {server: files, path: /}");
+    EXPECT_DATA(true, .container = MOUNT, .volume = "csi: {driver: files}");
+    EXPECT_DATA(true, .container = MOUNT, .volume = "emptyDir: null, " CLAIM);
+    EXPECT_DATA(true, .container = "volumeDevices: [{name: v, devicePath: /dev/data}]");
+    EXPECT_DATA(true, .container = "volumeMounts: [{name: v, mountPath: /a, readOnly: true}, {name: v, mountPath: /b, readOnly: false}]");
 }
 
 static void other_volumes_hold_none(void **state)
@@ -141,10 +118,10 @@ static void other_volumes_hold_none(void **state)
                                            "csi: {driver: secrets, readOnly: true}",
                                            "persistentVolumeClaim: {claimName: data, readOnly: true}" };
     for (size_t i = 0; i < sizeof sources / sizeof *sources; i++)
-        EXPECT(ABSENT, .container = MOUNT, .volume = sources[i]);
-    EXPECT(ABSENT, .container = "volumeMounts: [{name: v, mountPath: /data, readOnly: true}]");
-    EXPECT(ABSENT, .pod = "initContainers: [{name: other, " MOUNT "}]");
-    EXPECT(ABSENT, .pod = "containers: [*c, {name: other, " MOUNT "}]");
+        EXPECT_DATA(false, .container = MOUNT, .volume = sources[i]);
+    EXPECT_DATA(false, .container = "volumeMounts: [{name: v, mountPath: /data, readOnly: true}]");
+    EXPECT_DATA(false, .pod = "initContainers: [{name: other, " MOUNT "}]");
+    EXPECT_DATA(false, .pod = "containers: [*c, {name: other, " MOUNT "}]");
 }
 
 static void a_claim_template_replaces_a_volume(void **state)
@@ -156,62 +133,28 @@ static void a_claim_template_replaces_a_volume(void **state)
     assert_true(inject_writes_data(&last, last.container));
 }
 
-static void each_pass_follows_the_volumes(void **state)
+/* Without the variable, the image of 0.1.14 kills a save after 0.3 s. */
+static void the_variable_stays_with_the_image(void **state)
 {
     (void)state;
-    EXPECT("yes", .container = MOUNT);
-    assert_string_equal(after_edit("env", json_array()), "yes"); /* the user has removed the variable */
-    assert_string_equal(after_edit("volumeMounts", no_mount()), ABSENT);
-    assert_string_equal(after_edit("env", env_with("yes")), ABSENT);
-    assert_string_equal(after_edit("volumeMounts", one_mount()), "yes");
-    EXPECT("yes", .container = MOUNT ENV("value: ''"));
+    EXPECT_DATA(true, .container = MOUNT);
+    request.image = NULL;
+    plan(output);
+    tree_put(last.container, "env", json_pack("{ss ss}", "name", NAME, "value", "yes"));
+
+    assert_string_equal(finish(), "yes");
+    assert_non_null(strstr(output, "leasehold:0.1.14"));
 }
 
-static void a_no_always_stays(void **state)
+static void the_users_value_stays(void **state)
 {
     (void)state;
-    EXPECT("no", .container = MOUNT ENV("value: 'no'"));
-    EXPECT("False", .container = MOUNT ENV("value: 'False'"));
-    EXPECT("yes", .container = MOUNT);
-    assert_string_equal(after_edit("env", env_with("no")), "no");
-    assert_string_equal(after_edit("volumeMounts", no_mount()), "no");
-    assert_string_equal(after_edit("volumeMounts", one_mount()), "no");
-}
-
-static void a_yes_of_the_original_stays(void **state)
-{
-    (void)state;
-    EXPECT("yes", .container = MOUNT ENV("value: 'yes'"), .volume = "hostPath: {path: /data}");
-    EXPECT("true", .container = ENV("value: 'true'"));
-    EXPECT("yes", .container = MOUNT ENV("value: 'yes'"));
-    assert_string_equal(after_edit("volumeMounts", no_mount()), "yes");
-    assert_string_equal(after_edit("env", json_array()), ABSENT);
+    plan_example((struct example){ .container = ENV("value: 'yes'") });
+    assert_string_equal(finish(), "yes");
     assert_null(strstr(output, MARK));
-}
 
-static void a_reference_stays(void **state)
-{
-    (void)state;
-    EXPECT("$(OTHER)", .container = MOUNT ENV("value: $(OTHER)"));
-    EXPECT("", .container = MOUNT ENV("valueFrom: {configMapKeyRef: {name: a, key: b}}"));
-    assert_string_equal(after_edit("volumeMounts", no_mount()), "");
-    assert_non_null(tree_get(variable_of(last.container), "valueFrom"));
-}
-
-static void a_visible_value_of_env_from_is_not_overridden(void **state)
-{
-    (void)state;
-    EXPECT(ABSENT, .container = MOUNT FROM_A, .beside = CONFIG_MAP("a", NAME ": 'no'"));
-    EXPECT(ABSENT, .container = MOUNT "envFrom: [{prefix: LEASEHOLD_, configMapRef: {name: a}}, {secretRef: {name: hidden}}]",
-           .beside = CONFIG_MAP("a", "POD_HAS_DATA: 'no'"));
-    EXPECT(ABSENT, .container = MOUNT "envFrom: [{secretRef: {name: a}}]",
-           .beside = "---\n{kind: Secret, metadata: {name: a}, stringData: {" NAME ": 'no'}}");
-
-    EXPECT("yes", .container = MOUNT FROM_A);
-    EXPECT("yes", .container = MOUNT FROM_A, .beside = CONFIG_MAP("a", "OTHER: 'no'") CONFIG_MAP("b", NAME ": 'no'"));
-    EXPECT("yes", .container = MOUNT "envFrom: [{prefix: APP_, configMapRef: {name: a}}]", .beside = CONFIG_MAP("a", NAME ": 'no'"));
-    EXPECT("yes", .container = MOUNT "envFrom: [{configMapRef: {name: a}}, {configMapRef: {name: b}}]",
-           .beside = CONFIG_MAP("a", NAME ": 'no'") CONFIG_MAP("b", NAME ": ''"));
+    plan_example((struct example){ .container = MOUNT ENV("value: 'no'") });
+    assert_string_equal(finish(), "no");
 }
 
 int main(void)
@@ -220,11 +163,8 @@ int main(void)
         cmocka_unit_test(a_writable_persistent_volume_holds_data),
         cmocka_unit_test(other_volumes_hold_none),
         cmocka_unit_test(a_claim_template_replaces_a_volume),
-        cmocka_unit_test(each_pass_follows_the_volumes),
-        cmocka_unit_test(a_no_always_stays),
-        cmocka_unit_test(a_yes_of_the_original_stays),
-        cmocka_unit_test(a_reference_stays),
-        cmocka_unit_test(a_visible_value_of_env_from_is_not_overridden),
+        cmocka_unit_test(the_variable_stays_with_the_image),
+        cmocka_unit_test(the_users_value_stays),
     };
     int failures = cmocka_run_group_tests(tests, NULL, NULL);
     inject_free(&last);

@@ -1,5 +1,5 @@
-/* `run --pod-has-data` in virtual time (stage.h). The worker is a database: it stops at once while it is empty, and later needs time to
- * save. The lease is 15 s. */
+/* The time to stop in an outage, in virtual time (stage.h). The worker is a database: it stops at once while it is empty, and later needs
+ * time to save. The lease is 15 s. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,10 +11,9 @@
 #include "base/time.h"
 #include "stage.h"
 
-enum { S = 1000, EMPTY_MS = 50, SAVE_MS = 3 * S, SETTLE_MS = 20 * S, PATIENCE_MS = 120 * S, RENEW_MS = 2 * S, UNAVAILABLE = 503 };
+enum { S = 1000, EMPTY_MS = 50, SAVE_MS = 3 * S, SETTLE_MS = 20 * S, PATIENCE_MS = 120 * S, UNAVAILABLE = 503 };
 
 #define EXPECT(condition) STAGE_EXPECT(&stage, condition)
-#define DATA "g --pod-has-data"
 
 static struct stage stage;
 static struct copy *const a = &stage.copies[0], *const b = &stage.copies[1];
@@ -85,18 +84,12 @@ static void lead_after_a_quick_stop(const char *words)
     stage_run(&stage, SETTLE_MS);
 }
 
-/* ---- a time that the candidate has measured ---- */
+/* ---- after a quick stop of the same candidate ---- */
 
 static void a_save_ends_after_a_quick_stop(void **state)
 {
     lead_after_a_quick_stop(*state);
     EXPECT(stops_in_outage(a, SAVE_MS));
-}
-
-static void a_save_is_cut_after_a_quick_stop(void **state)
-{
-    lead_after_a_quick_stop(*state);
-    EXPECT(!stops_in_outage(a, SAVE_MS));
 }
 
 static void a_save_ends_when_the_long_lease_runs_out(void **state)
@@ -112,66 +105,33 @@ static void a_save_ends_when_the_long_lease_runs_out(void **state)
     EXPECT(stage.now_ms - begin_ms > 30 * (int64_t)S);
 }
 
-/* ---- a time that a rollout has stored in the lock ---- */
-
-/* The old revision runs without the option, as before an upgrade. The worker of b never stops before the outage. */
-static void lead_after_a_rollout(const char *words)
-{
-    lead_after_a_quick_stop("g --revision old");
-    lead(b, "b", words);
-    copy_terminate(a);
-    stage_run(&stage, SETTLE_MS);
-    EXPECT(works(b) && b->keeper.starts == 1);
-}
+/* ---- after a quick stop of another candidate ---- */
 
 static void a_save_ends_after_a_rollout(void **state)
 {
-    lead_after_a_rollout(*state);
+    lead_after_a_quick_stop("g --revision old");
+    lead(b, "b", *state);
+    copy_terminate(a);
+    stage_run(&stage, SETTLE_MS);
+    EXPECT(works(b) && b->keeper.starts == 1);
     EXPECT(stops_in_outage(b, SAVE_MS));
 }
 
-static void a_save_is_cut_after_a_rollout(void **state)
+/* In a rolling upgrade, a leader of 0.1.14 leaves such a note. */
+static void a_stored_time_to_stop_is_ignored(void **state)
 {
-    lead_after_a_rollout(*state);
-    EXPECT(!stops_in_outage(b, SAVE_MS));
+    lead(a, "a", *state);
+    copy_terminate(a);
+    stage_run(&stage, SETTLE_MS);
+    stage_patch_lease(&stage, "g",
+                      "{\"metadata\":{\"annotations\":{\"leasehold.dev/proofs\":\"{\\\"revision\\\":\\\"r\\\",\\\"nonce\\\":"
+                      "\\\"0000000000000001\\\",\\\"proven\\\":[{\\\"revision\\\":\\\"r\\\",\\\"stopMs\\\":8}],\\\"tried\\\":[]}\"}}}");
+
+    lead(b, "b", *state);
+    EXPECT(stops_in_outage(b, SAVE_MS));
 }
 
-/* ---- the price ---- */
-
-/* Begins an outage at each point between two renewals. Returns how many of them have stopped the worker. */
-static int stops_by_outages(int outage_ms)
-{
-    int stops = 0;
-    a->program.stop_ms = EMPTY_MS;
-    for (int offset_ms = 0; offset_ms < RENEW_MS; offset_ms += RENEW_MS / 20) {
-        int starts = a->keeper.starts;
-        int64_t kill_at_ns = a->elector.lease_set.kill_at_ns;
-        while (a->elector.lease_set.kill_at_ns == kill_at_ns)
-            stage_run(&stage, stage.step_ms);
-        stage_run(&stage, offset_ms);
-
-        stage_hang(&stage, true);
-        stage_run(&stage, outage_ms);
-        stage_hang(&stage, false);
-        stage_run(&stage, SETTLE_MS);
-        EXPECT(works(a));
-        stops += a->keeper.starts != starts;
-    }
-    return stops;
-}
-
-static void a_worker_with_data_survives_shorter_outages(void **state)
-{
-    lead_after_a_quick_stop(*state);
-    EXPECT(stops_by_outages(5700) == 0);
-    EXPECT(stops_by_outages(9200) > 0);
-}
-
-static void a_quick_worker_keeps_its_late_stop_signal(void **state)
-{
-    lead_after_a_quick_stop(*state);
-    EXPECT(stops_by_outages(9200) == 0);
-}
+/* ---- the option ---- */
 
 static void the_users_stop_timeout_wins(void **state)
 {
@@ -184,21 +144,19 @@ static void the_users_stop_timeout_wins(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        CASE(a_save_ends_after_a_quick_stop, DATA),
-        CASE(a_save_ends_after_a_quick_stop, DATA " --revision r"),
-        CASE(a_save_ends_after_a_quick_stop, DATA " --warm"),
-        CASE(a_save_ends_after_a_quick_stop, DATA " --cleanup c"),
-        CASE(a_save_ends_after_a_quick_stop, DATA " --slots 1"),
-        CASE(a_save_ends_after_a_quick_stop, DATA " --lock configmap --lease-duration 30s"),
+        CASE(a_save_ends_after_a_quick_stop, "g"),
+        CASE(a_save_ends_after_a_quick_stop, "g --revision r"),
+        CASE(a_save_ends_after_a_quick_stop, "g --warm"),
+        CASE(a_save_ends_after_a_quick_stop, "g --cleanup c"),
+        CASE(a_save_ends_after_a_quick_stop, "g --slots 1"),
+        CASE(a_save_ends_after_a_quick_stop, "g --lock configmap --lease-duration 30s"),
         CASE(a_save_ends_after_a_quick_stop, "g --stop-timeout 4s"),
-        CASE(a_save_is_cut_after_a_quick_stop, "g"),
-        CASE(a_save_is_cut_after_a_quick_stop, DATA "=no"),
-        CASE(a_save_ends_when_the_long_lease_runs_out, DATA " --outlive 30s --outlive-key-file /unused"),
-        CASE(a_save_ends_after_a_rollout, DATA " --revision new"),
-        CASE(a_save_is_cut_after_a_rollout, "g --revision new"),
-        CASE(a_worker_with_data_survives_shorter_outages, DATA),
-        CASE(a_quick_worker_keeps_its_late_stop_signal, "g"),
-        CASE(the_users_stop_timeout_wins, DATA " --stop-timeout 1s"),
+        CASE(a_save_ends_after_a_quick_stop, "g --pod-has-data"),
+        CASE(a_save_ends_after_a_quick_stop, "g --pod-has-data=no"),
+        CASE(a_save_ends_when_the_long_lease_runs_out, "g --outlive 30s --outlive-key-file /unused"),
+        CASE(a_save_ends_after_a_rollout, "g --revision new"),
+        CASE(a_stored_time_to_stop_is_ignored, "g --revision r"),
+        CASE(the_users_stop_timeout_wins, "g --stop-timeout 1s"),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,14 +6,13 @@
 #include <string.h>
 
 #include <cmocka.h>
-#include <leasehold/testing.h>
 
 #include "base/time.h"
 #include "settings/meaning.h"
 #include "settings/options.h"
 #include "stage.h"
 
-enum { ROW_MAX = 256, PAGE_MAX = 16384, KNOWN_STOP_MS = 50, PATIENCE_MS = 60000 };
+enum { ROW_MAX = 256, PAGE_MAX = 16384 };
 
 static const char *const leases[] = { "15s", "5s" };
 #define LEASES (sizeof leases / sizeof *leases)
@@ -66,13 +65,6 @@ static void expect_rows_of_library(const char *candidate, bool work_is_elsewhere
     }
 }
 
-static void await_worker(struct stage *stage, const struct copy *copy, bool works)
-{
-    for (int ms = 0; ms < PATIENCE_MS && fake_keeper_works(&copy->keeper) != works; ms += STAGE_STEP_MS)
-        stage_run(stage, STAGE_STEP_MS);
-    STAGE_EXPECT(stage, fake_keeper_works(&copy->keeper) == works);
-}
-
 static void run_has_the_times_of_the_manual(void **state)
 {
     (void)state;
@@ -87,40 +79,11 @@ static void sidecar_and_library_have_the_times_of_the_manual(void **state)
     expect_rows_of_library("a library", false);
 }
 
-/* An outage stops the worker. The next term shows how much time the candidate then reserves. */
-static void a_known_time_to_stop_gives_the_times_of_the_manual(void **state)
-{
-    static struct stage stage;
-    struct copy *a = &stage.copies[0];
-    (void)state;
-
-    for (size_t i = 0; i < LEASES; i++) {
-        char words[ROW_MAX];
-        snprintf(words, sizeof words, "g --lease-duration %s", leases[i]);
-        stage = (struct stage){ .step_ms = 1 };
-        stage_open(&stage);
-        a->program.stop_ms = KNOWN_STOP_MS;
-        copy_start(&stage, a, "a", words);
-        await_worker(&stage, a, true);
-
-        leasehold_testing_refuse(stage.server, 503);
-        await_worker(&stage, a, false);
-        leasehold_testing_refuse(stage.server, 0);
-        await_worker(&stage, a, true);
-
-        struct election_settings settings = a->line.config.election;
-        settings.stop_timeout_ns = a->elector.lease_set.kill_at_ns - a->elector.lease_set.stop_at_ns;
-        stage_close(&stage);
-        expect_row("`run`, with a known time to stop of 50 ms", &settings);
-    }
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(run_has_the_times_of_the_manual),
         cmocka_unit_test(sidecar_and_library_have_the_times_of_the_manual),
-        cmocka_unit_test(a_known_time_to_stop_gives_the_times_of_the_manual),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -201,7 +201,7 @@ static void the_proof_outlasts_the_note(struct pods *p)
 {
     static const char *const notes[] = {
         NULL, "", "[]", "{\"proven\":7}",
-        "{\"revision\":\"x\",\"nonce\":\"0000000000000001\",\"proven\":[{\"revision\":\"new\",\"stopMs\":-1}],\"tried\":[]}"
+        "{\"revision\":\"x\",\"nonce\":\"0000000000000001\",\"proven\":[{\"revision\":\"new\",\"startMs\":-1}],\"tried\":[]}"
     };
     next.flaw = EXITS;
     install(p);
@@ -240,7 +240,7 @@ static struct election_settings settings_of_leader(struct pods *p)
     return *election_settings(&pods_leader(p)->works_for->election);
 }
 
-static void the_stop_time_is_inherited(struct pods *p)
+static void a_quick_stop_leaves_the_deadlines_of_the_next_revision(struct pods *p)
 {
     p->group_count = 1;
     p->has_configmap = false;
@@ -250,25 +250,12 @@ static void the_stop_time_is_inherited(struct pods *p)
     EXPECT(p, pods_roll(p, &next, REPLICAS, 1, 60 * S));
     struct election_settings after = settings_of_leader(p);
     EXPECT(p, election_settings_kill_ns(&after) == election_settings_kill_ns(&before));
+    EXPECT(p, election_settings_term_ns(&after) == election_settings_term_ns(&before));
 
     pods_run(p, pods_random(p, 2 * S));
-    pods_hang(p, 11 * S);
+    pods_hang(p, 6800);
     pods_run(p, 20 * S);
     EXPECT(p, next.starts == 1 && pods_working(p, &next) == 1);
-}
-
-static void the_stop_timeout_has_bounds(void **state)
-{
-    struct election_settings s = { .stop_timeout_ns = 4 * NS_PER_S, .learned_stop_max_ns = 4 * NS_PER_S };
-    struct rollout r = { .former_stop_ms = 1 };
-    (void)state;
-    assert_int_equal(rollout_stop_timeout_ns(&r, &s), 402 * NS_PER_MS);
-    rollout_stopped(&r, INT64_MAX);
-    assert_int_equal(rollout_stop_timeout_ns(&r, &s), 4 * NS_PER_S);
-
-    r.stop_ms = 1;
-    s.learned_stop_max_ns = 0; /* --stop-timeout */
-    assert_int_equal(rollout_stop_timeout_ns(&r, &s), 4 * NS_PER_S);
 }
 
 static void the_deadline_follows_the_start(void **state)
@@ -361,11 +348,10 @@ int main(void)
         SCENARIO(candidates_without_a_revision_lead_again),
         SCENARIO(the_proof_outlasts_the_note),
         SCENARIO(containers_restart_in_an_outage),
-        SCENARIO(the_stop_time_is_inherited),
+        SCENARIO(a_quick_stop_leaves_the_deadlines_of_the_next_revision),
         cmocka_unit_test(a_proof_without_a_time_does_not_count),
         cmocka_unit_test(the_deadline_follows_the_start),
         cmocka_unit_test(a_proven_pod_is_ready_while_its_worker_starts),
-        cmocka_unit_test(the_stop_timeout_has_bounds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
