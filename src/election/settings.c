@@ -71,7 +71,7 @@ int64_t election_settings_patience_ns(const struct election_settings *s)
 int64_t election_settings_slowest_answer_ns(const struct election_settings *s)
 {
     int64_t term_ns = election_settings_term_ns(s);
-    int64_t after_interval_ns = (term_ns - s->renew_interval_ns) / 4 * 3, after_answer_ns = term_ns / 7 * 3;
+    int64_t after_interval_ns = (term_ns - s->renew_interval_ns) / 4 * 3, after_answer_ns = term_ns / 2;
     return after_interval_ns < after_answer_ns ? after_interval_ns : after_answer_ns;
 }
 
@@ -82,10 +82,10 @@ int64_t election_settings_longest_retry_ns(const struct election_settings *s)
 
 int64_t election_settings_outage_ns(const struct election_settings *s)
 {
-    /* A rejected request is followed by a pause of a retry period. One without an answer may take half of the patience,
-     * however little is left of the term (election_request_limit()). */
-    int64_t pause_ns = election_settings_longest_retry_ns(s), hanging_ns = election_settings_patience_ns(s) / 2;
-    int64_t outage_ns = election_settings_term_ns(s) - s->renew_interval_ns - (pause_ns > hanging_ns ? pause_ns : hanging_ns);
+    /* A request without an answer may take half of the patience, however little is left of the term (election_request_limit()). The pause
+     * after a rejected one is shorter, unless the patience is very short (retry_backoff()). */
+    int64_t last_try_ns = time_max(election_settings_patience_ns(s) / 2, ELECTION_PAUSE_LEAST_NS);
+    int64_t outage_ns = election_settings_term_ns(s) - s->renew_interval_ns - last_try_ns;
     return outage_ns > 0 ? outage_ns : 0;
 }
 

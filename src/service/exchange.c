@@ -134,7 +134,7 @@ static int64_t limit_of(const struct lock *lock, const struct election *e, lease
     if (lock->has_slow_line) /* another try would take as long */
         return s->lease_duration_ns;
 
-    int64_t limit_ns = time_max(election_request_limit(e, now), election_settings_patience_ns(s));
+    int64_t limit_ns = election_request_limit(e, now);
     if (election_state(e) != ELECTION_CANDIDATE)
         return limit_ns;
 

@@ -180,7 +180,7 @@ class Log(Workers):
         code, log = self.run_to_end("-v", script="exit 0")
         first = sentences("\n".join(log.splitlines()[:3]))
         self.assertEqual(code, 0)
-        self.assertRegex(first[0], r"^an API outage of up to \d+ms does not stop the leader's work, whenever it begins; one of 2s always does$")
+        self.assertRegex(first[0], r"^an API outage of up to 1\.2s does not stop the leader's work, whenever it begins; one of 2s always does$")
         self.assertRegex(first[1], r"usually within 4s \(.*\); after a planned stop, two requests after the end of the work$")
         self.assertRegex(first[2], r"^the API server gets 120 requests a minute with any number of replicas: ")
         self.assertNotIn("API outage", self.run_to_end(script="exit 0")[1])

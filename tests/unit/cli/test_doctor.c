@@ -50,7 +50,7 @@ static void settings(void **state)
     struct doctor_settings s = good_settings();
     (void)state;
     doctor_judge_settings(&s, &r);
-    found(&r, DOCTOR_OK, "lease-duration 15s, renew-deadline 10s, renew-interval 4s, so an answer may take 4.2s", "");
+    found(&r, DOCTOR_OK, "lease-duration 15s, renew-deadline 10s, renew-interval 4s, so an answer may take 4.5s", "");
     s.file = "/etc/l";
     s.environment = "LEASEHOLD_LOCK";
     s.message = "this does not fit that";
@@ -284,16 +284,16 @@ static void clock_difference(void **state)
 static void latency(void **state)
 {
     struct doctor_report r = { .count = 0 };
-    const struct doctor_settings s = good_settings(); /* an answer may take 30/7 s */
+    const struct doctor_settings s = good_settings(); /* an answer may take 4.5 s */
     struct doctor_latency l = { .path_of = "the lock", .count = 3, .ns = { 30000000, 10000000, 20000000 } };
     (void)state;
     doctor_judge_latency(&l, &s, &r);
-    found(&r, DOCTOR_OK, "half within 20.0 ms, all within 30.0 ms, where renew-deadline and renew-interval allow 4.2s", "");
+    found(&r, DOCTOR_OK, "half within 20.0 ms, all within 30.0 ms, where renew-deadline and renew-interval allow 4.5s", "");
     l.ns[1] = 5 * SECOND_NS / 2;
     doctor_judge_latency(&l, &s, &r);
-    found(&r, DOCTOR_WARN, "2500.0 ms, where renew-deadline and renew-interval allow 4.2s, which leaves little reserve", "other durations");
+    found(&r, DOCTOR_WARN, "2500.0 ms, where renew-deadline and renew-interval allow 4.5s, which leaves little reserve", "other durations");
     assert_false(doctor_failed(&r));
-    l.ns[1] = 9 * SECOND_NS / 2;
+    l.ns[1] = 5 * SECOND_NS;
     doctor_judge_latency(&l, &s, &r);
     assert_true(doctor_failed(&r));
     r.count = 0;

@@ -1,4 +1,4 @@
-/* How long the API server may be away: never longer than election_settings_outage_ns() says for sure. Two traces show it, and a search over
+/* How long the API server may be away: never longer than election_settings_outage_ns() says for sure. Traces show it, and a search over
  * many outages, in which requests fail in every way, finds no shorter one that ends a term. */
 #include "fixture.h"
 
@@ -7,38 +7,51 @@
 
 /* ---- traces ---- */
 
-/* Without jitter each pause is two seconds, and the longest harmless outage 10 - 10/3 - 2 s. */
+/* Without jitter a pause is two seconds, or a quarter of the rest of the term. The longest harmless outage is 10 - 10/3 s, less half of
+ * the patience. */
 static void without_jitter(struct stage *s)
 {
     s->e.settings.jitter_percent = 100;
-    assert_seconds((double)election_settings_outage_ns(&s->e.settings) / 1e9, 4.667);
+    assert_seconds((double)election_settings_outage_ns(&s->e.settings) / 1e9, 5.556);
 }
 
 /* A line of a trace is a sentence. */
 // clang-format off
 
-/* The server is away from 3.334 to 7.999. */
-static void an_outage_a_little_shorter_keeps_the_term(void **state)
+/* The server rejects all requests from 3.334 to 9.9. */
+static void a_rejected_leader_retries_until_its_deadline(void **state)
 {
     LEADER("a");
     without_jitter(S);
     AT (3.334) { clock_ticks(); asks_write(ELECTION_RENEW, 10); }
-    AT (3.999) { write_refused(); wakes_at(5.999); }
-    AT (5.999) { clock_ticks(); asks_write(ELECTION_RENEW, 10); write_refused(); wakes_at(7.999); }
-    AT (7.999) { clock_ticks(); asks_write(ELECTION_RENEW, 10); }
-    AT (8.001) { acknowledged(11); still_leads(); leads_until(17.999); }
+    AT (6) { write_refused(); wakes_at(7); }
+    AT (7) { clock_ticks(); asks_write(ELECTION_RENEW, 10); }
+    AT (9) { write_refused(); wakes_at(9.25); }
+    AT (9.25) { clock_ticks(); asks_write(ELECTION_RENEW, 10); }
+    AT (9.9) { write_refused(); wakes_at(9.95); } /* no pause is shorter */
+    AT (9.95) { clock_ticks(); asks_write(ELECTION_RENEW, 10); }
+    AT (9.952) { acknowledged(11); still_leads(); leads_until(19.95); }
 }
 
-/* It is away from 3.334 to 8.002, and the last try comes just before its return. */
+/* It is away from 3.334 to 8.9, and the last try before its return gets no answer. */
 static void an_outage_a_little_longer_can_end_it(void **state)
 {
     LEADER("a");
     without_jitter(S);
     AT (3.334) { clock_ticks(); asks_write(ELECTION_RENEW, 10); }
-    AT (4.001) { write_refused(); wakes_at(6.001); }
-    AT (6.001) { clock_ticks(); asks_write(ELECTION_RENEW, 10); write_refused(); wakes_at(8.001); }
-    AT (8.001) { clock_ticks(); asks_write(ELECTION_RENEW, 10); write_refused(); wakes_at(10.000); }
+    AT (8.532) { write_refused(); wakes_at(8.899); }
+    AT (8.899) { clock_ticks(); asks_write(ELECTION_RENEW, 10); assert_seconds((double)S->write.limit_ns / 1e9, 1.111); }
     AT (10.000) { clock_ticks(); stops(ELECTION_REASON_RENEW_DEADLINE); }
+}
+
+/* The load on a server that rejects requests stays low while there is time. */
+static void a_leader_with_time_pauses_for_the_retry_period(void **state)
+{
+    LEADER("a");
+    S->e.settings.jitter_percent = 100;
+    S->e.settings.retry_period_ns = SECOND;
+    AT (3.334) { clock_ticks(); write_refused(); wakes_at(4.334); }
+    AT (4.334) { clock_ticks(); write_refused(); wakes_at(5.334); }
 }
 
 // clang-format on
@@ -59,6 +72,7 @@ struct server {
     struct call read, write;
     double away_s, back_s;
     double rejects; /* while it is away, this share of the requests gets 429 or 503, and the others are served; 0: all fail, in every way */
+    double slow_s;  /* if not 0: while it is away, it serves each request, but answers after this time */
     uint64_t random;
 };
 
@@ -136,6 +150,16 @@ static void serve_write(struct server *v, bool away)
     v->write.event.record = v->record;
 }
 
+/* The answer comes late, or after the client has given the request up. */
+static void delay(struct server *v, struct call *call, int64_t limit_ns)
+{
+    double limit_s = (double)limit_ns / 1e9;
+    call->ends_s = v->stage.now_s + (v->slow_s < limit_s ? v->slow_s : limit_s);
+    if (v->slow_s >= limit_s)
+        call->event = (struct election_event){ .kind = call == &v->read ? ELECTION_READ_FAILED : ELECTION_WRITE_UNKNOWN,
+                                               .failure = ELECTION_FAILURE_TIMEOUT };
+}
+
 static void serve(struct server *v)
 {
     double now_s = v->stage.now_s;
@@ -143,10 +167,16 @@ static void serve(struct server *v)
     bool away = now_s + LATENCY > v->away_s && now_s < v->back_s;
     if (u.give_up_write)
         v->write = (struct call){ now_s, { .kind = ELECTION_WRITE_UNKNOWN, .failure = ELECTION_FAILURE_TIMEOUT } };
+
+    bool is_slow = away && v->slow_s > 0, writes = u.write.kind != ELECTION_WRITE_NONE;
     if (u.read)
-        serve_read(v, away);
-    if (u.write.kind != ELECTION_WRITE_NONE)
-        serve_write(v, away);
+        serve_read(v, away && !is_slow);
+    if (writes)
+        serve_write(v, away && !is_slow);
+    if (is_slow && u.read)
+        delay(v, &v->read, u.read_limit_ns);
+    if (is_slow && writes)
+        delay(v, &v->write, u.write.limit_ns);
 }
 
 /* Steps the election at the next deadline or answer. */
@@ -166,19 +196,22 @@ static void next_step(struct server *v)
     serve(v);
 }
 
-static bool keeps_its_term(const struct election_settings *settings, double away_s, double back_s, double rejects, uint64_t seed)
+static bool leads_throughout(const struct election_settings *settings, struct server v)
 {
-    struct server v = {
-        .read.ends_s = NEVER, .write.ends_s = NEVER, .away_s = away_s, .back_s = back_s, .rejects = rejects, .random = seed
-    };
+    v.read.ends_s = v.write.ends_s = NEVER;
     v.stage.raw_rate = 1;
-    election_init(&v.stage.e, settings, ELECTION_ROLE_CANDIDATE, "a", 0xa11ce, seed);
+    election_init(&v.stage.e, settings, ELECTION_ROLE_CANDIDATE, "a", 0xa11ce, v.random);
     stage_event(&v.stage, ELECTION_BEGIN);
     serve(&v);
     double term_s = (double)election_settings_term_ns(settings) / 1e9;
-    while (v.stage.now_s < back_s + term_s && (v.stage.e.term.number == 0 || v.stage.e.state == ELECTION_LEADER))
+    while (v.stage.now_s < v.back_s + term_s && (v.stage.e.term.number == 0 || v.stage.e.state == ELECTION_LEADER))
         next_step(&v);
     return v.stage.e.state == ELECTION_LEADER;
+}
+
+static bool keeps_its_term(const struct election_settings *settings, double away_s, double back_s, double rejects, uint64_t seed)
+{
+    return leads_throughout(settings, (struct server){ .away_s = away_s, .back_s = back_s, .rejects = rejects, .random = seed });
 }
 
 /* Settings in seconds; 0: left open. */
@@ -186,9 +219,12 @@ struct row {
     double lease, deadline, interval, retry;
 };
 
-static void search(const struct row *row)
+static const struct row rows[] = {
+    { 15, 10, 0, 2 }, { 15, 10, 2, 2 }, { 5, 3.333, 0, 0.666 }, { 60, 40, 0, 2 }, { 15, 10, 5, 2 }, { 15, 10, 1, 0.5 }, { 30, 20, 0, 6 },
+};
+
+static struct election_settings settings_of(const struct row *row)
 {
-    enum { OUTAGES = 20000 };
     struct election_settings s = election_settings_default();
     s.lease_duration_ns = (int64_t)(row->lease * 1e9);
     s.renew_deadline_ns = (int64_t)(row->deadline * 1e9);
@@ -196,6 +232,13 @@ static void search(const struct row *row)
     s.retry_period_ns = (int64_t)(row->retry * 1e9);
     election_settings_complete(&s);
     assert_int_equal(election_settings_check(&s, NULL), 0);
+    return s;
+}
+
+static void search(const struct row *row)
+{
+    enum { OUTAGES = 20000 };
+    struct election_settings s = settings_of(row);
     double harmless_s = (double)election_settings_outage_ns(&s) / 1e9, fatal_s = (double)election_settings_term_ns(&s) / 1e9;
     double interval_s = (double)s.renew_interval_ns / 1e9, shortest_s = NEVER;
     struct server dice = { .random = 1 };
@@ -215,19 +258,30 @@ static void search(const struct row *row)
 
 static void no_shorter_outage_ends_a_term(void **state)
 {
-    static const struct row rows[] = {
-        { 15, 10, 0, 2 }, { 5, 3.333, 0, 0.666 }, { 60, 40, 0, 2 }, { 15, 10, 5, 2 }, { 15, 10, 1, 0.5 }, { 30, 20, 0, 6 },
-    };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
         search(&rows[i]);
+}
+
+static void no_quicker_answers_end_a_term(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct election_settings s = settings_of(&rows[i]);
+        double slowest_s = (double)election_settings_slowest_answer_ns(&s) / 1e9;
+        struct server v = { .away_s = 30, .back_s = 300, .random = 1, .slow_s = slowest_s - LATENCY };
+        if (!leads_throughout(&s, v))
+            fail_msg("row %zu: answers of %.3f s ended a term", i, v.slow_s);
+        v.slow_s = (double)election_settings_term_ns(&s) / 2e9 + LATENCY;
+        assert_false(leads_throughout(&s, v));
+    }
 }
 
 static void some_settings_survive_no_outage(void **state)
 {
     struct election_settings s = election_settings_default();
     (void)state;
-    s.retry_period_ns = 8 * SECOND;
+    s.renew_interval_ns = 9960 * SECOND / 1000;
     election_settings_complete(&s);
     assert_int_equal(election_settings_check(&s, NULL), 0);
     assert_int_equal(election_settings_outage_ns(&s), 0);
@@ -250,9 +304,11 @@ static void an_overloaded_server_seldom_ends_a_term(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_outage_a_little_shorter_keeps_the_term),
+        cmocka_unit_test(a_rejected_leader_retries_until_its_deadline),
         cmocka_unit_test(an_outage_a_little_longer_can_end_it),
+        cmocka_unit_test(a_leader_with_time_pauses_for_the_retry_period),
         cmocka_unit_test(no_shorter_outage_ends_a_term),
+        cmocka_unit_test(no_quicker_answers_end_a_term),
         cmocka_unit_test(some_settings_survive_no_outage),
         cmocka_unit_test(an_overloaded_server_seldom_ends_a_term),
     };

@@ -612,13 +612,13 @@ static void echo_of_our_own_write_is_no_news(void **state)
 
 /* ---- rule "time limits": limits, retries ---- */
 
-static void refused_renewal_is_tried_again_after_the_retry_period(void **state)
+static void refused_renewal_is_tried_again_after_a_pause(void **state)
 {
     LEADER("a");
     AT (3.334) { clock_ticks(); assert_in_range(S->u.write.limit_ns, 4999 * SECOND / 1000, 5 * SECOND); }
     AT (3.336) { write_refused(); asks_nothing(); }
-    AT (5.3) { clock_ticks(); asks_nothing(); }
-    AT (5.8) { clock_ticks(); asks_write(ELECTION_RENEW, 10); }
+    AT (5.0) { clock_ticks(); asks_nothing(); } /* a quarter of the rest of the term, which is less than the retry period */
+    AT (5.003) { clock_ticks(); asks_write(ELECTION_RENEW, 10); }
 }
 
 static void unreachable_server_is_tried_with_growing_pauses(void **state)
@@ -1429,7 +1429,7 @@ int main(void)
         cmocka_unit_test(read_that_left_before_newer_news_is_made_again),
         cmocka_unit_test(release_seen_on_the_watch_is_followed_by_a_write_at_once),
         cmocka_unit_test(echo_of_our_own_write_is_no_news),
-        cmocka_unit_test(refused_renewal_is_tried_again_after_the_retry_period),
+        cmocka_unit_test(refused_renewal_is_tried_again_after_a_pause),
         cmocka_unit_test(unreachable_server_is_tried_with_growing_pauses),
         cmocka_unit_test(server_that_takes_connections_and_hangs_is_tried_without_a_pause),
         cmocka_unit_test(conflict_without_a_new_version_is_no_busy_loop),

@@ -5,6 +5,7 @@ target_link_libraries(module_run PUBLIC module_testing module_cli PkgConfig::CMO
 target_compile_options(module_run PRIVATE -O1) # it runs at each step
 
 leasehold_unit_test(run data)
+leasehold_unit_test(run retries)
 leasehold_unit_test(run deadlines)
 target_compile_definitions(test_run_deadlines PRIVATE MANUAL="${PROJECT_SOURCE_DIR}/docs/reference/deadlines.md")
 leasehold_unit_test(run lives LONG)

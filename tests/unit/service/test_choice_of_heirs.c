@@ -125,7 +125,7 @@ static void fast_failover_has_heirs_while_writes_are_slow(void **state)
     }
 }
 
-/* Up to the slowest writes that these settings bear, see election_settings_slowest_answer_ns(). */
+/* Up to writes of three sevenths of the deadline, or three quarters of what the interval leaves of it. */
 static void slow_writes_leave_heirs_with_each_deadline_and_interval(void **state)
 {
     static const int leases_s[] = { 2, 5, 15, 137, 43200 }, deadlines_percent[] = { 20, 65 }, intervals_percent[] = { 1, 4, 10, 33, 90 };

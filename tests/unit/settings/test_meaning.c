@@ -38,7 +38,7 @@ static void the_defaults(void **state)
     const struct election_settings s = settings_of(LIBRARY, "", "lease");
     struct meaning m = meaning_of(&s, 0, true);
     (void)state;
-    says(&m, MEANING_OUTAGE, "an API outage of up to 4.2s does not stop the leader's work, whenever it begins; one of 10s always does");
+    says(&m, MEANING_OUTAGE, "an API outage of up to 5.5s does not stop the leader's work, whenever it begins; one of 10s always does");
     says(&m, MEANING_FAILOVER,
          "after a crash of the leader or its node, a standby leads when the lease has expired, usually within 15s "
          "(longest times: docs/reference/takeovers.md); after a planned stop, two requests after the end of the work");
@@ -70,12 +70,12 @@ static void a_measured_latency_counts(void **state)
     const struct election_settings s = settings_of(LIBRARY, "", "lease");
     struct meaning m = meaning_of(&s, 4 * MS + 1, true);
     (void)state;
-    assert_int_equal(m.harmless_ns, 4200 * MS);
+    assert_int_equal(m.harmless_ns, 5500 * MS);
     says(&m, MEANING_FAILOVER,
          "after a crash of the leader or its node, a standby leads when the lease has expired, usually within 15s "
          "(longest times: docs/reference/takeovers.md); after a planned stop, two requests after the end of the work (about 5ms each)");
-    /* 4.267 s less four answers, rounded down. */
-    assert_int_equal(meaning_of(&s, 200 * MS, true).harmless_ns, 3400 * MS);
+    /* 5.556 s less four answers, rounded down. */
+    assert_int_equal(meaning_of(&s, 200 * MS, true).harmless_ns, 4700 * MS);
     m = meaning_of(&s, 2000 * MS, true);
     says(&m, MEANING_OUTAGE, "even a short API outage can stop the leader's work; one of 10s always does");
 }
