@@ -458,7 +458,7 @@ static void return_after(int outage_ms)
 /* The outage ends in a pause, or while a request hangs. */
 static void the_pause_ends_when_the_server_is_back(void **state)
 {
-    for (int outage_ms = LONG_MS / 2; outage_ms < LONG_MS + LEASE_MS; outage_ms += 2 * S) {
+    for (int outage_ms = LEASE_MS + 5 * S; outage_ms < 2 * LONG_MS; outage_ms += 2 * S) {
         return_after(outage_ms);
         close_stage(state);
         open_stage(state);
