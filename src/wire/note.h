@@ -14,6 +14,8 @@ const char *note_text(const struct dialect *d, const json_t *object, const char 
 
 /* Returns the note, or NULL if there is none that can be read. The caller owns it. */
 json_t *note_read(const struct dialect *d, const json_t *object, const char *group, const char *name);
+/* The same, but NULL also if the note's "token" is not that of the term in `record`. */
+json_t *note_read_of_term(const struct dialect *d, const json_t *object, const char *group, const char *name, const struct record *record);
 
 /* Removes the note if `text` is NULL. Returns 0 or LEASEHOLD_ERR_MEMORY. After an error the object must not be used. */
 int note_put(const struct dialect *d, json_t *object, const char *group, const char *name, const char *text);

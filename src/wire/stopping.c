@@ -9,14 +9,10 @@
 
 int64_t stopping_read(const struct dialect *d, const json_t *object, const char *group, const struct record *record)
 {
-    uint64_t token = 0;
-    json_t *note = note_read(d, object, group, STOPPING_NOTE);
-    bool has_token = object_read_decimal(json_object_get(note, "token"), &token);
+    json_t *note = note_read_of_term(d, object, group, STOPPING_NOTE, record);
     int64_t since_us = object_time(json_object_get(note, "since"));
     json_decref(note);
-
-    bool is_of_term = has_token && record_has_marked_holder(record) && token == record->mark.token;
-    return is_of_term ? since_us : 0;
+    return since_us;
 }
 
 int stopping_put(const struct dialect *d, json_t *object, const char *group, uint64_t token, int64_t since_us)
