@@ -286,7 +286,8 @@ static bool lacks_election(leasehold_group *g, char ret[MESSAGE_MAX + 1])
 
     BUG_UNLESS(mutex_lock(g->mutex) == 0);
     bool lacks = !has_read || g->has_used_former_lock;
-    snprintf(ret, MESSAGE_MAX + 1, "%s\n", g->refusal ? g->refusal : "the lock has not been read yet");
+    if (lacks)
+        snprintf(ret, MESSAGE_MAX + 1, "%s\n", g->refusal ? g->refusal : "the lock has not been read yet");
     mutex_unlock(g->mutex);
     return lacks;
 }

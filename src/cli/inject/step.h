@@ -36,7 +36,7 @@ struct step {
 /* Chooses a step even if it is not safe, so that the caller can look for further faults. */
 void step_decide(const struct step_facts *f, struct step *ret);
 
-/* Sets *ret to the second step, whatever the cluster runs. Use it only to find out whether the input allows that step. */
+/* Sets *ret to the second step, without a look at the cluster. Use it only to find out whether the input allows that step. */
 void step_assume_second(const struct step_facts *f, int replicas, struct step *ret);
 
 /* Returns the number of Pods in the output. An input with 0 replicas stays switched off, even with --replicas. */
