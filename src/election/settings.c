@@ -2,7 +2,7 @@
 
 #include "base/time.h"
 
-enum { PPM = 1000000, STOP_TIMEOUT_MAX_S = 4 };
+enum { PPM = 1000000 };
 #define REQUEST_LIMIT_LEAST_NS (10 * NS_PER_MS)
 /* With a lease of hours, a hanging connection must not keep a group without a leader for minutes. */
 static const int64_t patience_max_ns = 10 * NS_PER_S;
@@ -57,6 +57,11 @@ int64_t election_settings_outlive_ns(const struct election_settings *s)
     return long_ns ? (long_ns - s->judged_lease_ns) / (PPM + s->rate_error_ppm) * (PPM - s->rate_error_ppm) : 0;
 }
 
+int64_t election_settings_usual_lease_ns(const struct election_settings *s)
+{
+    return s->lease_duration_ns - s->grown_lease_ns;
+}
+
 int64_t election_settings_slow_lease_ns(const struct election_settings *s)
 {
     return s->outlive_ns ? time_max(s->lease_duration_ns, s->slow_lease_ns) : s->lease_duration_ns;
@@ -99,7 +104,7 @@ void election_settings_complete(struct election_settings *s)
         s->judged_lease_ns = s->lease_duration_ns;
     if (s->stop_timeout_ns == 0) {
         int64_t room = election_settings_kill_ns(s) - s->renew_deadline_ns;
-        s->stop_timeout_ns = room < STOP_TIMEOUT_MAX_S * NS_PER_S ? room : STOP_TIMEOUT_MAX_S * NS_PER_S;
+        s->stop_timeout_ns = time_min(room, ELECTION_STOP_TIMEOUT_USUAL_S * NS_PER_S);
     }
 }
 

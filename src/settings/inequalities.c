@@ -8,6 +8,7 @@
 #include "settings/lease_search.h"
 #include "settings/options.h"
 #include "settings/priority.h"
+#include "settings/stop_time.h"
 #include "wire/dialect.h"
 
 enum { PPM = 1000000 };
@@ -190,6 +191,32 @@ static struct election_settings unchecked(const leasehold_options *o)
     return unchecked_with_lease(o, options_number(o, SETTING_LEASE_DURATION));
 }
 
+static struct election_settings without_stop_timeout(const leasehold_options *o)
+{
+    leasehold_options without = *o;
+    without.values[SETTING_STOP_TIMEOUT] = (struct setting_value){ .text = NULL };
+    return unchecked(&without);
+}
+
+/* Returns the same as unchecked(), but a default lease has grown with the time to stop. */
+static struct election_settings fitted(const leasehold_options *o)
+{
+    struct election_settings usual = without_stop_timeout(o);
+    if (election_settings_check(&usual, NULL) < 0)
+        return unchecked(o);
+
+    struct election_settings grown = stop_time_fit(o, &usual);
+    if (grown.grown_lease_ns == 0)
+        return unchecked(o);
+    if (election_settings_check(&grown, NULL) == 0)
+        return grown;
+
+    /* The lease has reached its limit, so the stop timeout takes the rest from the renew deadline. */
+    struct election_settings s = unchecked_with_lease(o, grown.lease_duration_ns);
+    s.grown_lease_ns = grown.grown_lease_ns;
+    return s;
+}
+
 /* ---- advice for a long stop timeout ---- */
 
 /* A stop timeout that nearly fills the lease shortens the derived durations, so that these break another rule. */
@@ -198,9 +225,7 @@ static bool stop_timeout_is_too_long(const leasehold_options *o, const struct el
     if (!o->values[SETTING_STOP_TIMEOUT].text)
         return false;
 
-    leasehold_options without = *o;
-    without.values[SETTING_STOP_TIMEOUT] = (struct setting_value){ .text = NULL };
-    struct election_settings s = unchecked(&without);
+    struct election_settings s = without_stop_timeout(o);
     return problem->error == ELECTION_SETTINGS_NO_TIME_TO_STOP || election_settings_check(&s, NULL) == 0;
 }
 
@@ -239,7 +264,7 @@ static void advise_lease(const leasehold_options *o, char message[MESSAGE_MAX])
 
 static int read_election(const leasehold_options *o, bool advises, struct election_settings *ret, char message[MESSAGE_MAX])
 {
-    struct election_settings s = unchecked(o);
+    struct election_settings s = fitted(o);
     if (priority_read(options_value(o, SETTING_PRIORITY), options_value(o, SETTING_PLACE), &s.priority, message) < 0)
         return LEASEHOLD_ERR_SETTINGS;
 

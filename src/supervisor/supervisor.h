@@ -59,6 +59,7 @@ struct supervisor_options {
     bool allow_new_privs;       /* --allow-new-privs: CMD may gain privileges by exec; we may then lack the right to kill it */
     bool use_cgroup;            /* put CMD into its own cgroup v2 leaf if possible, so that the whole tree can be killed at once */
     int64_t stop_timeout_ns;    /* --stop-timeout: time to stop after a loss, and for processes left by CMD; at most until kill_at */
+    int64_t outage_timeout_ns;  /* if longer, it replaces that when the lease could not be renewed; at most until kill_at */
     int64_t drain_timeout_ns;   /* --drain-timeout: time to stop after TERM or INT, and after SUPERVISOR_STOP_REQUEST */
     bool warm;                  /* --warm: CMD learns by a pipe when its term begins, see SUPERVISOR_TURN */
     bool pause;                 /* --on-outage=pause: freeze the work when the lease cannot be renewed, instead of stopping it */

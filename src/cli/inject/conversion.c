@@ -7,6 +7,7 @@
 #include "cli/output/log.h"
 #include "inject/tree.h"
 #include "settings/locks.h"
+#include "settings/stop_time.h"
 
 /* ---- what `run` needs ---- */
 
@@ -51,26 +52,29 @@ static void print_rule(void *context, bool is_error, const char *message)
         cli_log(call->arguments->command->name, "%s", message);
 }
 
-static bool read_config(const struct call *call, const struct arguments *a, struct inject_needs *needs)
+static bool read_config(const struct call *call, const struct arguments *a, struct conversion *c, struct inject_needs *needs)
 {
     struct run_config config;
     char message[FLAGS_MESSAGE_MAX];
     bool is_valid = run_config_read(a, &config, message) == 0;
-    if (is_valid)
+    if (is_valid) {
         derive_needs(&config, a, call->release, needs);
-    else
+        stop_time_failover_text(config.options, &config.election, c->failover);
+        stop_time_warning(config.options, &config.election, c->short_stop);
+    } else {
         cli_log(call->arguments->command->name, "%s", message);
+    }
     run_config_free(&config);
     return is_valid;
 }
 
 /* Reads the words as `run` will in the Pod. Returns false after printing an error. */
-static bool read_run(const struct call *call, json_t *words, struct inject_needs *needs)
+static bool read_run(const struct call *call, struct conversion *c, struct inject_needs *needs)
 {
     struct command in_pod = *call->run;
     struct arguments a;
     int code;
-    json_t *copy = json_deep_copy(words); /* flags_parse() overwrites secrets */
+    json_t *copy = json_deep_copy(c->result.run); /* flags_parse() overwrites secrets */
     size_t count = json_array_size(copy);
     char **argv = call_allocate((count + 1) * sizeof *argv);
     for (size_t i = 0; i < count; i++)
@@ -81,7 +85,7 @@ static bool read_run(const struct call *call, json_t *words, struct inject_needs
     bool is_valid = flags_parse(&in_pod, run_flags, true, (int)count, argv, &a, &code);
     if (is_valid) {
         a.values[FLAG_REVISION] = "any"; /* the kubelet replaces the variable */
-        is_valid = flags_rules_apply(&a, print_rule, (void *)(uintptr_t)call) && read_config(call, &a, needs);
+        is_valid = flags_rules_apply(&a, print_rule, (void *)(uintptr_t)call) && read_config(call, &a, c, needs);
         flags_free(&a);
     }
     free(argv);
@@ -95,7 +99,7 @@ static void render(const struct call *call, struct conversion *c)
 {
     struct inject *j = &c->result;
     struct inject_needs needs = { .groups = json_array(), .locks = json_array(), .release_options = json_array() };
-    bool is_valid = read_run(call, j->run, &needs);
+    bool is_valid = read_run(call, c, &needs);
     c->is_complete = is_valid && !j->lookup;
     bool has_other_reason = json_array_size(j->refusals) > j->bad_probes;
     if (!has_other_reason && (!is_valid || j->bad_probes > 0))

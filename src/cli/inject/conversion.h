@@ -6,11 +6,13 @@
 
 struct conversion {
     struct inject_request request;
-    struct inject result; /* points to `request` */
-    char *output;         /* YAML; it is of use only with EXIT_OK */
-    bool lacks_image;     /* neither the request nor the input names Leasehold's image */
-    bool is_complete;     /* the workload, its command and the options of `run` are known */
-    int code;             /* the exit code */
+    struct inject result;         /* points to `request` */
+    char *output;                 /* YAML; it is of use only with EXIT_OK */
+    bool lacks_image;             /* neither the request nor the input names Leasehold's image */
+    bool is_complete;             /* the workload, its command and the options of `run` are known */
+    char failover[MESSAGE_MAX];   /* how long a failover takes */
+    char short_stop[MESSAGE_MAX]; /* a warning that the worker gets less than its drain timeout in an outage; "": none */
+    int code;                     /* the exit code */
 };
 
 /* Converts the input as `request` says. Prints only what is wrong with the options of `run`. Free *ret with conversion_free(). */

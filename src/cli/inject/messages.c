@@ -12,10 +12,15 @@
     "# Only for `kubectl create`: as a post-renderer or in Git, this would replace your application.\n"                                    \
     "# To remove it, in its namespace: kubectl delete pod,role,rolebinding,serviceaccount -l " PREFLIGHT_LABEL "\n"
 
-static void print_notes(const struct arguments *a, const struct inject *j)
+static void print_notes(const struct arguments *a, const struct conversion *c)
 {
+    const struct inject *j = &c->result;
     if (j->uses_default_image)
         cli_log(a->command->name, "using the image %s; give --image for another one", j->request->default_image);
+    if (!j->request->is_preflight)
+        cli_log(a->command->name, "%s", c->failover);
+    if (c->short_stop[0])
+        cli_log(a->command->name, "warning: %s", c->short_stop);
     TREE_EACH (warning, j->warnings)
         cli_log(a->command->name, "warning: %s", tree_text(warning, ""));
     TREE_EACH (step, j->steps) {
@@ -86,7 +91,7 @@ static void print_refusals(const struct inject *j, const struct arguments *a)
 void messages_print_result(const struct arguments *a, const struct conversion *c)
 {
     if (c->code == EXIT_OK) {
-        print_notes(a, &c->result);
+        print_notes(a, c);
         printf("%s%s", c->request.is_preflight ? PREFLIGHT_HEAD : "", c->output);
         return;
     }

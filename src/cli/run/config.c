@@ -143,18 +143,35 @@ static bool read_stop(struct run_config *c, const struct arguments *a, char mess
     return flags_read_duration(a, FLAG_DRAIN_TIMEOUT, &s->drain_timeout_ns, message);
 }
 
+static bool asks_for_pause(const struct arguments *a)
+{
+    return a->values[FLAG_ON_OUTAGE] && strcmp(a->values[FLAG_ON_OUTAGE], "pause") == 0;
+}
+
 static bool read_outage(struct run_config *c, const struct arguments *a, char message[FLAGS_MESSAGE_MAX])
 {
     struct supervisor_options *s = &c->supervisor;
-    const char *outage = a->values[FLAG_ON_OUTAGE] ? a->values[FLAG_ON_OUTAGE] : "stop";
-    s->pause = c->options->traits.pauses_work = strcmp(outage, "pause") == 0;
+    const char *outage = a->values[FLAG_ON_OUTAGE];
+    s->pause = c->options->traits.pauses_work = asks_for_pause(a);
 
-    if (!s->pause && strcmp(outage, "stop") != 0)
+    if (outage && !s->pause && strcmp(outage, "stop") != 0)
         return flags_error(message, "--on-outage '%s' must be stop or pause", outage);
     if (s->pause && c->election.stop_timeout_ns < PAUSE_STOP_TIMEOUT_MIN_NS)
         return flags_error(message, "--on-outage=pause needs a --stop-timeout of at least %d ms: it takes a moment to freeze the worker",
                            (int)(PAUSE_STOP_TIMEOUT_MIN_NS / NS_PER_MS));
     return flags_read_duration(a, FLAG_PAUSE_LIMIT, &s->pause_limit_ns, message);
+}
+
+/* The worker has as long to stop in an outage as in a planned stop, and the default lease grows to fit (settings/stop_time.h). What a
+ * crashed worker leaves behind keeps the stop timeout, so that it delays no failover. */
+static bool reserve_drain(struct run_config *c, char message[FLAGS_MESSAGE_MAX])
+{
+    struct supervisor_options *s = &c->supervisor;
+    if (s->pause || c->options->values[SETTING_STOP_TIMEOUT].text)
+        return true;
+
+    s->outage_timeout_ns = c->options->traits.drain_ns = s->drain_timeout_ns;
+    return read_election(c, message);
 }
 
 static bool read_vitals(struct run_config *c, const struct arguments *a, char message[FLAGS_MESSAGE_MAX])
@@ -253,6 +270,7 @@ static void take_unchecked(struct run_config *c, const struct arguments *a)
     c->supervisor.warm = a->values[FLAG_WARM] != NULL;
     c->announces = a->values[FLAG_WARM_ANNOUNCES] != NULL;
     c->options->traits.unready_if_stranded = a->values[FLAG_UNREADY_IF_STRANDED] && !c->supervisor.warm;
+    c->options->traits.keeps_lease = a->values[FLAG_ONCE_EVERY] || asks_for_pause(a);
     c->supervisor.in_application = options_number(a->options, SETTING_IN_APPLICATION) == 1;
     c->run_as = a->values[FLAG_RUN_AS];
     c->cleanup = a->values[FLAG_CLEANUP];
@@ -290,6 +308,8 @@ int run_config_read(const struct arguments *a, struct run_config *ret, char mess
 
     if (!read_stop(ret, a, message) || !read_outage(ret, a, message) || !read_vitals(ret, a, message))
         return LEASEHOLD_ERR_OPTION;
+    if (!reserve_drain(ret, message))
+        return LEASEHOLD_ERR_SETTINGS;
     if (!check_read(a, FLAG_CHECK_INTERVAL, FLAG_CHECK_FAILURES, &ret->health, message) || !read_once_every(ret, a, message))
         return LEASEHOLD_ERR_OPTION;
     ret->health.alone_ns = check_alone_ns(&ret->election);

@@ -24,6 +24,7 @@
 #include "io/local_lock.h"
 #include "kube/config.h"
 #include "settings/meaning.h"
+#include "settings/stop_time.h"
 #include "supervisor/supervisor.h"
 
 enum { LOCAL_LOCK_TRIES = 50 };
@@ -231,6 +232,13 @@ static void log_meaning(const struct election_settings *s)
     }
 }
 
+static void warn_of_short_stop(const struct run_config *c)
+{
+    char text[MESSAGE_MAX];
+    if (stop_time_warning(c->options, &c->election, text))
+        cli_log("run", "warning: %s", text);
+}
+
 /* Sets what the outputs need from the library. */
 static void prepare_options(struct run *r)
 {
@@ -275,6 +283,7 @@ static int run(struct run *r)
     r->events.json = c->json;
     if (c->verbose)
         log_meaning(&c->election);
+    warn_of_short_stop(c);
 
     if (!prepare_hook(c, &s) || !run_environment_prepare(&s))
         return SUPERVISOR_EXIT_FAILURE;

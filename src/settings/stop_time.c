@@ -1,0 +1,84 @@
+#include "settings/stop_time.h"
+
+#include <stdio.h>
+
+#include "base/time.h"
+#include "wire/dialect.h"
+
+#define RESERVE_MAX_NS (STOP_TIME_RESERVE_MAX_S * NS_PER_S)
+#define TENTH (100 * NS_PER_MS)
+
+/* ---- the lease ---- */
+
+/* Electors that judge our record by their own lease duration would not wait for a longer one. */
+static bool is_exempt(const leasehold_options *o)
+{
+    return o->traits.keeps_lease || options_dialect(o)->shared || options_number(o, SETTING_PEER_LEASE) > 0;
+}
+
+static int64_t longest_lease_ns(const leasehold_options *o)
+{
+    int64_t outlive_ns = options_number(o, SETTING_OUTLIVE), valid_ns = settings_table[SETTING_LEASE_DURATION].most;
+    return outlive_ns > 0 ? time_min(outlive_ns, valid_ns) : valid_ns;
+}
+
+struct election_settings stop_time_fit(const leasehold_options *o, const struct election_settings *usual)
+{
+    struct election_settings s = *usual;
+    if (o->values[SETTING_LEASE_DURATION].text || is_exempt(o))
+        return s;
+
+    int64_t chosen_ns = options_number(o, SETTING_STOP_TIMEOUT);
+    int64_t wanted_ns = chosen_ns > 0 ? chosen_ns : time_min(o->traits.drain_ns, RESERVE_MAX_NS);
+    int64_t term_ns = election_settings_term_ns(usual), longest_ns = longest_lease_ns(o);
+    while (election_settings_kill_ns(&s) - term_ns < wanted_ns && s.lease_duration_ns + NS_PER_S <= longest_ns)
+        s.judged_lease_ns = s.lease_duration_ns += NS_PER_S;
+
+    s.grown_lease_ns = s.lease_duration_ns - usual->lease_duration_ns;
+    if (s.grown_lease_ns > 0)
+        s.stop_timeout_ns = chosen_ns > 0 ? chosen_ns : election_settings_kill_ns(&s) - term_ns;
+    return s;
+}
+
+/* ---- messages ---- */
+
+/* Returns the time from the stop signal to the kill. */
+static int64_t left_ns(const struct election_settings *s)
+{
+    return election_settings_kill_ns(s) - election_settings_term_ns(s);
+}
+
+bool stop_time_warning(const leasehold_options *o, const struct election_settings *s, char ret[MESSAGE_MAX])
+{
+    char left[SETTING_DURATION_MAX], drain[SETTING_DURATION_MAX];
+    if (o->values[SETTING_STOP_TIMEOUT].text || is_exempt(o) || left_ns(s) >= o->traits.drain_ns)
+        return false;
+
+    const char *remedy = "a longer --stop-timeout gives it more, and lengthens the failover";
+    if (o->values[SETTING_LEASE_DURATION].text)
+        remedy = "leave out --lease-duration to give it more, or set --stop-timeout to accept this";
+    else if (s->lease_duration_ns + NS_PER_S > longest_lease_ns(o))
+        remedy = "raise --outlive, which limits the lease, or set --stop-timeout to accept this";
+
+    setting_duration_text(left_ns(s) < TENTH ? left_ns(s) / NS_PER_MS * NS_PER_MS : left_ns(s) / TENTH * TENTH, left);
+    setting_duration_text(o->traits.drain_ns, drain);
+    snprintf(ret, MESSAGE_MAX, "in an API outage the worker gets only %s to stop, not its drain timeout of %s; %s", left, drain, remedy);
+    return true;
+}
+
+void stop_time_failover_text(const leasehold_options *o, const struct election_settings *s, char ret[MESSAGE_MAX])
+{
+    char lease[SETTING_DURATION_MAX], stop[SETTING_DURATION_MAX], usual[SETTING_DURATION_MAX];
+    int64_t stop_ns = o->values[SETTING_STOP_TIMEOUT].text ? s->stop_timeout_ns : time_min(left_ns(s), o->traits.drain_ns);
+    setting_duration_text(s->lease_duration_ns, lease);
+    setting_duration_text(stop_ns / TENTH * TENTH, stop);
+    setting_duration_text(election_settings_usual_lease_ns(s), usual);
+
+    if (s->grown_lease_ns > 0)
+        snprintf(ret, MESSAGE_MAX,
+                 "failover from a lost node takes %s, since the worker gets %s to stop in an API outage; --stop-timeout=%ds shortens it "
+                 "to %s",
+                 lease, stop, ELECTION_STOP_TIMEOUT_USUAL_S, usual);
+    else
+        snprintf(ret, MESSAGE_MAX, "failover from a lost node takes %s; a lower --lease-duration shortens it", lease);
+}

@@ -1,0 +1,26 @@
+/* The time that work gets to stop in an outage, and the default lease that grows to fit it. Pure functions.
+ *
+ * Here: how far the lease grows, and the messages about its price and its limits. Not here: the other durations (durations.h), and
+ * whether they are valid (inequalities.c). */
+#ifndef LEASEHOLD_SETTINGS_STOP_TIME_H
+#define LEASEHOLD_SETTINGS_STOP_TIME_H
+
+#include "election/settings.h"
+#include "settings/options.h"
+
+/* A drain timeout reserves at most this much of the lease. So the lease ends before Kubernetes replaces the Pod of a lost node. */
+enum { STOP_TIME_RESERVE_MAX_S = 280 };
+
+/* `usual` has the valid durations that follow from `o` without stop-timeout. Returns them with the shortest lease that leaves the work its
+ * time to stop after a term of the same length. That time is stop-timeout, or else traits.drain_ns. If the lease cannot grow that far,
+ * stop-timeout shortens the term, so the result can be invalid. If the lease need not or must not grow, returns `usual`. */
+struct election_settings stop_time_fit(const leasehold_options *o, const struct election_settings *usual);
+
+/* The following functions take the result of options_election() for `o`, and write a message without its full stop. */
+
+/* Returns true and a warning if the lease leaves less than traits.drain_ns to stop in an outage, although no stop-timeout asks for that. */
+bool stop_time_warning(const leasehold_options *o, const struct election_settings *s, char ret[MESSAGE_MAX]);
+/* Says how long the failover from a lost node takes, and how to shorten it. */
+void stop_time_failover_text(const leasehold_options *o, const struct election_settings *s, char ret[MESSAGE_MAX]);
+
+#endif
