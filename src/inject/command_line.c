@@ -61,11 +61,18 @@ static bool runs_leasehold(json_t *command)
     "{{define \"q\"}}{{printf \"\\x27%s\\x27\" (join (split (join (split . \"$\") \"$$\") \"\\x27\") \"\\x27\\\\\\x27\\x27\")}}{{end}}"
 #define QUOTED(list) "{{range .Config." list "}} {{template \"q\" .}}{{end}}"
 
+bool inject_knows_stop_signal(const struct inject *j)
+{
+    json_t *variable = tree_find(tree_get(j->container, "env"), "name", "LEASEHOLD_STOP_SIGNAL");
+    return tree_get(j->options, "--stop-signal") || tree_get(j->container, "lifecycle.stopSignal") || tree_text(variable, "value")[0];
+}
+
 static void ask_for_command(struct inject *j)
 {
-    static const char stop[] = "{{with .Config.StopSignal}}--stop-signal={{template \"q\" .}} {{end}}";
+    static const char stop[] = "--stop-signal={{with .Config.StopSignal}}{{if eq . \"SIGKILL\" \"KILL\" \"9\"}}TERM"
+                               "{{else}}{{template \"q\" .}}{{end}}{{else}}TERM{{end}} ";
     bool has_args = json_array_size(tree_get(j->container, "args")) > 0;
-    bool knows_signal = tree_get(j->container, "lifecycle.stopSignal") || tree_get(j->options, "--stop-signal");
+    bool knows_signal = inject_knows_stop_signal(j);
     json_t *format = json_sprintf("%s%s--%s%s", QUOTE, knows_signal ? "" : stop, QUOTED("Entrypoint"), has_args ? "" : QUOTED("Cmd"));
     j->lookup = json_pack("[sssso ss]", "docker", "image", "inspect", "-f", format, "--", tree_text(j->container, "image"));
     inject_refuse(j, "container %s has no command, and only its image knows the ENTRYPOINT: give `-- CMD`%s",

@@ -53,6 +53,8 @@ struct supervisor_options {
     const char *path;           /* path of CMD from supervisor_check_command(); borrowed for the whole run */
     const struct user *as;      /* --run-as: the user of CMD; NULL: that of the reaper; borrowed for the whole run */
     int stop_signal;            /* --stop-signal */
+    bool has_chosen_signal;     /* otherwise CMD gets image_signal instead of stop_signal, if it listens for that */
+    int image_signal;           /* the STOPSIGNAL of the container's image; 0: not known */
     bool group;                 /* --signal-group: send stop_signal and forwarded signals to CMD's whole process group */
     bool in_application;        /* --in-application: signals to the reaper are meant for CMD as PID 1 of its container */
     bool once;                  /* --once: end with SUPERVISOR_EXIT_LOST after the first loss of leadership */

@@ -47,11 +47,13 @@ static void ending_signals(sigset_t *ret)
 
 int patience_signal_fd(bool has_foreign_image)
 {
-    static const int of_images[] = { SIGWINCH, SIGUSR1, SIGUSR2 };
+    static const int of_images[] = { SIGWINCH, SIGUSR1, SIGUSR2, SIGPWR, SIGABRT, SIGALRM };
     sigset_t set;
     ending_signals(&set);
     for (size_t i = 0; has_foreign_image && i < sizeof of_images / sizeof *of_images; i++)
         sigaddset(&set, of_images[i]);
+    for (int number = SIGRTMIN; has_foreign_image && number <= SIGRTMAX; number++)
+        sigaddset(&set, number);
     return sigprocmask(SIG_BLOCK, &set, NULL) < 0 ? -1 : signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 }
 

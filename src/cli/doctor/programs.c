@@ -128,8 +128,17 @@ static void examine_capabilities(const struct doctor_run *run, const char *path,
 /* Only here is it known whether a variable of the image, or of a Secret, sets the option. */
 static void examine_stop_signal(const struct doctor_run *run, struct doctor_report *r)
 {
-    if (!run->arguments.values[FLAG_STOP_SIGNAL])
-        doctor_find(r, DOCTOR_OK, STOP_SIGNAL_CHECK, "no --stop-signal is set, so Leasehold stops the worker with TERM");
+    char text[MESSAGE_MAX];
+    int signal = stop_signal_of_image(run->config.local_lock);
+    if (run->arguments.values[FLAG_STOP_SIGNAL])
+        return;
+
+    if (signal != 0) {
+        doctor_find(r, DOCTOR_OK, STOP_SIGNAL_CHECK, "%s", stop_signal_explain(signal, text));
+        return;
+    }
+    doctor_find(r, DOCTOR_WARN, STOP_SIGNAL_CHECK, "the Pod has not learned the image's stop signal, so the worker would get TERM");
+    doctor_advise(r, "give --stop-signal with the image's STOPSIGNAL, or with TERM if it has none");
 }
 
 void doctor_examine_hook(const struct doctor_run *run, struct doctor_report *r)

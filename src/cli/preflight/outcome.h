@@ -38,12 +38,6 @@ bool outcome_of_log(const char *log, bool is_verbose, struct doctor_report *r);
 /* Adds the failure of a Pod that has given no verdict. `log` is that of o->container, or "". */
 void outcome_explain(const struct outcome *o, const char *log, struct doctor_report *r);
 
-/* True if `doctor` has found that no --stop-signal is set. */
-bool outcome_lacks_stop_signal(const struct doctor_report *r);
-
-/* If the log of the releaser names the signal that has stopped it, adds a finding about `image` and returns true. */
-bool outcome_of_releaser(const char *log, const char *image, struct doctor_report *r);
-
 /* True if the check that has these objects has ended, or is past its time limit. `now_us` is the time of the server. */
 bool outcome_is_over(json_t *objects, int64_t now_us);
 

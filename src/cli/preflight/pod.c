@@ -9,17 +9,14 @@
 
 #include "base/append.h"
 #include "base/fd.h"
-#include "cli/client/stop_signal.h"
 #include "cli/output/log.h"
 #include "cli/output/text.h"
 #include "cli/preflight/absent.h"
 #include "cli/preflight/outcome.h"
 #include "inject/preflight.h"
 #include "inject/tree.h"
-#include "wire/request.h"
 
 #define RUN_ANNOTATION "leasehold.dev/preflight-run" /* tells our objects from those of a simultaneous check */
-#define STOP_SIGNAL_VARIABLE "LEASEHOLD_STOP_SIGNAL"
 #define REMOVAL "kubectl%s delete pod,role,rolebinding,serviceaccount -l " PREFLIGHT_LABEL " --field-selector metadata.name=%s"
 
 enum {
@@ -27,7 +24,6 @@ enum {
     SILENT_S = 2,     /* a shorter wait is not shown */
     READER_MS = 2000, /* in this time, another check reads the log of its Pod that has just ended */
     TRIES_MAX = 5,    /* of a request that fails for a reason that can pass */
-    SIGNAL_S = 5,     /* the longest wait for the kubelet to stop the releaser, after the check has its result */
 };
 
 struct run {
@@ -35,7 +31,6 @@ struct run {
     const struct pod_check *check;
     struct doctor_report *report;
     json_t *objects, *pod; /* what we create */
-    json_t *releaser;      /* the container of `pod` that reports the image's stop signal; NULL: none does */
     const char *name;      /* of each object */
     char id[48];           /* the value of RUN_ANNOTATION */
     json_t *created;       /* the server's answers; an object without a uid may or may not exist */
@@ -279,72 +274,6 @@ static void await_result(struct run *run)
     }
 }
 
-/* ---- the image's stop signal ---- */
-
-static bool defines_stop_signal(json_t *object)
-{
-    return tree_get(object, "data." STOP_SIGNAL_VARIABLE) || tree_get(object, "stringData." STOP_SIGNAL_VARIABLE);
-}
-
-/* For the choices that `doctor` can miss: its Pod has no lifecycle, and lacks the variables of objects that do not exist yet. */
-static bool input_chooses_stop_signal(const struct run *run)
-{
-    json_t *worker = run->check->worker;
-    TREE_EACH (object, run->check->input)
-        if (defines_stop_signal(object) && absent_is_used(run->pod, object))
-            return true;
-    return tree_get(worker, "lifecycle.stopSignal") || tree_find(tree_get(worker, "env"), "name", STOP_SIGNAL_VARIABLE);
-}
-
-/* The releaser is the only sidecar of our Pod. */
-static void ask_for_stop_signal(struct run *run)
-{
-    json_t *releaser = tree_find(tree_get(run->pod, "spec.initContainers"), "restartPolicy", "Always");
-    if (!releaser || input_chooses_stop_signal(run))
-        return;
-    tree_put(releaser, "env", json_pack("{ss ss}", "name", STOP_SIGNAL_QUESTION, "value", "yes"));
-    run->releaser = releaser;
-}
-
-/* A container that a webhook has added may never end, and then the kubelet does not stop the releaser. */
-static bool expects_stop_signal(const struct run *run)
-{
-    bool has_other_container = json_array_size(tree_get(tree_find(run->created, "kind", "Pod"), "spec.containers")) > 1;
-    return run->releaser && !has_other_container && outcome_lacks_stop_signal(run->report);
-}
-
-/* Returns whether a later try can learn more. cluster_request() would exceed the time limit, since it retries if the server is busy. */
-static bool read_stop_signal(const struct run *run, int64_t limit_ns)
-{
-    char path[REQUEST_PATH_MAX];
-    const struct request_part parts[] = {
-        { "/api/v1/namespaces/", run->client->namespace_ },
-        { "/pods/", run->name },
-        { "/log?container=", tree_text(run->releaser, "name") },
-        { NULL, NULL },
-    };
-    if (request_path(parts, path, sizeof path) < 0)
-        return false;
-
-    struct api_answer answer;
-    api_request(run->client->api, "GET", path, NULL, NULL, limit_ns, &answer);
-    bool goes_on = may_pass(answer.status);
-    if (answer.status == 200)
-        goes_on = !outcome_of_releaser(answer.body, tree_text(run->releaser, "image"), run->report);
-    api_answer_clear(&answer);
-    return goes_on;
-}
-
-static void await_stop_signal(struct run *run)
-{
-    int64_t left_ns = SIGNAL_S * NS_PER_S, until_ns = now_ns() + left_ns;
-    while (left_ns > 0 && read_stop_signal(run, left_ns)) {
-        if (!pause_for(run, (int)time_min(POLL_MS / 2, now_ms_until(until_ns))))
-            return;
-        left_ns = until_ns - now_ns();
-    }
-}
-
 /* ---- the whole ---- */
 
 void pod_run_check(const struct cluster_client *c, const struct pod_check *check, struct doctor_report *r)
@@ -356,7 +285,6 @@ void pod_run_check(const struct cluster_client *c, const struct pod_check *check
     snprintf(run.id, sizeof run.id, "%" PRId64 "-%d", now_wall_us(), (int)getpid());
     TREE_EACH (container, tree_get(run.pod, "spec.containers"))
         json_object_del(container, "tty"); /* the log would have colours */
-    ask_for_stop_signal(&run);
     do_without_missing_objects(&run);
 
     fflush(stdout);
@@ -365,8 +293,6 @@ void pod_run_check(const struct cluster_client *c, const struct pod_check *check
         doctor_find(r, DOCTOR_FAIL, "pod", "cannot prepare for signals: %m");
     else if (replace_other_check(&run) && create_objects(&run))
         await_result(&run);
-    if (!doctor_failed(r) && expects_stop_signal(&run))
-        await_stop_signal(&run);
 
     size_t first_of_cleanup = r->count;
     remove_own_objects(&run);

@@ -10,7 +10,6 @@
 struct pod_check {
     json_t *objects; /* the documents of `preflight`; they are not changed */
     json_t *input;   /* all objects of the input */
-    json_t *worker;  /* the container as `inject` prints it */
     bool is_new;     /* the workload is not in the cluster */
     bool is_verbose; /* also report the warnings that only the owner of the node could cure */
 };

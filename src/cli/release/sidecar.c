@@ -2,7 +2,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -49,20 +48,6 @@ static bool is_idle(const char *path, uint64_t reported)
     return result < 0 || (result == 1 && claims.nonces[0] == reported);
 }
 
-/* For the Pod of `preflight --live`. No candidate runs there, so there is nothing to release. */
-static int report_stop_signal(void)
-{
-    sigset_t all;
-    int number = 0;
-    sigfillset(&all);
-    pthread_sigmask(SIG_BLOCK, &all, NULL);
-    if (sigwait(&all, &number) != 0)
-        return EXIT_FAILED;
-
-    printf(STOP_SIGNAL_ANSWER "%d\n", number);
-    return EXIT_OK;
-}
-
 int release_keep_running(struct release *r, const char *path)
 {
     static struct follower f; /* the thread runs until the process exits, so it outlives the options, too */
@@ -75,7 +60,8 @@ int release_keep_running(struct release *r, const char *path)
     }
     cli_log_set_style(r->a->json ? CLI_LOG_JSON : CLI_LOG_DATED);
     char why[MESSAGE_MAX];
-    r->signal_fd = patience_signal_fd(options_number(r->a->options, SETTING_IN_APPLICATION) == 1);
+    bool in_application = options_number(r->a->options, SETTING_IN_APPLICATION) == 1;
+    r->signal_fd = patience_signal_fd(in_application);
     if (r->signal_fd < 0 || pipe2(ends, O_CLOEXEC) < 0) {
         cli_log(r->command, "cannot start: %s", system_call_explain(r->signal_fd < 0 ? "signalfd4" : "pipe2", errno, why));
         return EXIT_FAILED;
@@ -86,8 +72,7 @@ int release_keep_running(struct release *r, const char *path)
         cli_log(r->command, "cannot start: %s", f.path ? system_call_explain("clone3 or clone", errno, why) : "out of memory");
         return EXIT_FAILED;
     }
-    if (getenv(STOP_SIGNAL_QUESTION)) /* only now, so that the check also tries the start of a releaser */
-        return report_stop_signal();
+    bool listens = in_application && stop_signal_listen(path);
 
     uint64_t reported = 0; /* the nonce of the candidate that has ended last */
     for (int64_t last_ns = 0;;) {
@@ -105,6 +90,9 @@ int release_keep_running(struct release *r, const char *path)
         if (!last_ns && (fds[1].revents || r->signalled))
             last_ns = now_ns() + LAST_NS;
         if (last_ns && (now_ns() >= last_ns || is_idle(path, reported)))
-            return EXIT_OK;
+            break;
     }
+    if (listens)
+        stop_signal_record(path, r->signal_fd);
+    return EXIT_OK;
 }

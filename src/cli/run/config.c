@@ -139,6 +139,7 @@ static bool read_stop(struct run_config *c, const struct arguments *a, char mess
     if (name && (s->stop_signal = signal_number(name)) < 0)
         return flags_error(message, "--stop-signal '%s' is not a signal; write a name such as TERM, or a number", name);
 
+    s->has_chosen_signal = name != NULL;
     s->stop_timeout_ns = c->election.stop_timeout_ns;
     return flags_read_duration(a, FLAG_DRAIN_TIMEOUT, &s->drain_timeout_ns, message);
 }

@@ -11,6 +11,7 @@
 #include "base/fd.h"
 #include "base/safe_open.h"
 #include "base/time.h"
+#include "cli/client/stop_signal.h"
 #include "cli/daemon/events_log.h"
 #include "cli/daemon/http.h"
 #include "cli/run/run.h"
@@ -289,6 +290,7 @@ static int run(struct run *r)
         return SUPERVISOR_EXIT_FAILURE;
     prepare_options(r);
 
+    s.image_signal = s.in_application ? stop_signal_of_image(c->local_lock) : 0;
     s.hold = c->local_lock ? hold_local_lock : NULL;
     s.log = log_message;
     s.log_event = print_log_event;

@@ -7,7 +7,6 @@ cli_mutation(preflight_updates_the_workload preflight_live writes_only_its_own_o
 cli_mutation(preflight_labels_a_pod preflight_live writes_only_its_own_objects)
 cli_mutation(doctor_labels_its_pod doctor leaves_no_label)
 cli_mutation(preflight_leaves_its_objects preflight_live writes_only_its_own_objects)
-cli_mutation(preflight_accepts_any_stop_signal preflight_live another_stop_signal_is_a_warning)
 
 # A check that fails without a reason.
 cli_mutation(preflight_counts_ended_pods preflight_live has_ended)
