@@ -159,8 +159,13 @@ class Node(RealServer):
         (self.folder / "data").mkdir()
         self.launch_component("containerd")
         archive = self.folder / "images.tar"
-        images.archive_of(images.layer(self.build, self.tools, self.folder), self.leasehold, archive)
+        self.common_layer = images.layer(self.build, self.tools, self.folder)
+        images.archive_of(self.common_layer, self.leasehold, archive)
         wait_for(pathlib.Path("/run/containerd/containerd.sock").exists, "containerd", 30)
+        self.import_images(archive)
+
+    def import_images(self, archive: pathlib.Path) -> None:
+        """On the first node."""
         command(self.tools / "bin" / "ctr", "-n", "k8s.io", "images", "import", archive)
 
     def start_proxy(self) -> None:
