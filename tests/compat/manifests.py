@@ -43,7 +43,7 @@ class Pod:
 
         installer, sidecar = spec["initContainers"]
         self.install(installer, image)
-        self.sidecar = self.start(sidecar)
+        self.sidecar = self.start_sidecar(sidecar)
         self.container, = spec["containers"]
         self.run = self.start(self.container, *alone())  # as PID 1, so that the sidecar knows that the worker ends with it
         w.ends.callback(self.run.kill)  # unshare ignores TERM
@@ -56,6 +56,17 @@ class Pod:
         folders = "".join(variable["value"] for variable in installer.get("env", []) if variable["name"] == "PATH").split(":")
         path = {"name": "PATH", "value": ":".join(f"{root}{folder}" for folder in folders)}
         assert self.start({"command": [str(root / "leasehold")], **installer, "env": [path]}).wait(60) == 0, "the installer has failed"
+
+    def start_sidecar(self, sidecar: Any) -> subprocess.Popen[bytes]:
+        """Its postStart hook may fail once."""
+        hook = sidecar.get("lifecycle", {}).get("postStart")
+        for _ in range(2):
+            process = self.start(sidecar)
+            if not hook or self.start({**sidecar, **hook["exec"]}).wait(60) == 0:
+                return process
+            process.terminate()
+            process.wait(60)
+        raise AssertionError("the sidecar's hook fails again and again")
 
     def value_of(self, variable: Any) -> str:
         """Each Pod has a revision of its own."""

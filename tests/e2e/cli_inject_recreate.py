@@ -1,6 +1,19 @@
 """`inject --recreate` beside the other options, and the warnings of migrations. tests/unit/cli/test_step.c has each rule of --live."""
 import pytest
-from e2e.live_world import IMAGE, SERVICE, WEB, check, of_kind, open_namespace, pod_of, refusal, step, thing, without_uids, workload
+from e2e.live_world import (
+    IMAGE,
+    SERVICE,
+    WEB,
+    check,
+    of_kind,
+    open_namespace,
+    pod_of,
+    refusal,
+    step,
+    thing,
+    without_uids,
+    workload,
+)
 
 GOAL = ("--replicas=3", "--recreate")
 MARK = "leasehold.dev/recreate"
@@ -38,7 +51,7 @@ def test_the_second_step_only_adds_pods(here, one, replicas):
     assert second["metadata"]["annotations"] == {MARK: "yes"}
 
 
-@pytest.mark.parametrize("options", [(), ("--warm",), ("--slots=2",), ("--no-sidecar",), ("--outlive=1h",)])
+@pytest.mark.parametrize("options", [(), ("--warm",), ("--slots=2",), ("--no-sidecar", "--stop-signal=TERM"), ("--outlive=1h",)])
 def test_the_option_changes_only_the_strategy(here, options):
     usual, output = (here.offline([WEB], "--replicas=3", *options, *more) for more in ((), ("--recreate",)))
     of_kind("Deployment", usual)["spec"]["strategy"] = RECREATE

@@ -5,11 +5,9 @@ import os
 import pathlib
 import re
 import shutil
-import signal
 import socket
 import struct
 import subprocess
-import sys
 import tempfile
 import time
 
@@ -159,22 +157,11 @@ def test_cmd_is_found_and_not_started(server: str, tmp_path: pathlib.Path) -> No
     assert subprocess.run([LEASEHOLD, "status", "web", f"--server={server}"], capture_output=True, check=False).returncode == 4  # no lock
 
 
-def test_it_says_if_no_stop_signal_is_chosen(server: str) -> None:
-    assert "ok    stop: no --stop-signal is set" in check(server, "--", "true")[1]
+def test_it_warns_if_no_stop_signal_is_known(server: str) -> None:
+    assert "warn  stop: the Pod has not learned" in check(server, "--", "true")[1]
     for code, said in (check(server, "--stop-signal=TERM", "--", "true"), check(server, "--", "true", LEASEHOLD_STOP_SIGNAL="INT"),
                        check(server, "--", "true", command="doctor")):
         assert code == 0 and " stop: " not in said, said
-
-
-@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT, signal.SIGWINCH, signal.SIGPWR, signal.SIGRTMIN + 3])
-def test_the_releaser_reports_its_stop_signal(server: str, tmp_path: pathlib.Path, number: int) -> None:
-    """It starts with the signal blocked, so the signal cannot come too early."""
-    script = f"import os, signal, sys; signal.pthread_sigmask(signal.SIG_BLOCK, [{number:d}]); os.kill(os.getpid(), {number:d}); "
-    command = [sys.executable, "-c", script + "os.execv(sys.argv[1], sys.argv[1:])",
-               LEASEHOLD, "release", "web", "--keep-running", f"--local-lock={tmp_path}/lock", f"--server={server}"]
-    done = subprocess.run(command, env={"PATH": os.environ["PATH"], "_LEASEHOLD_REPORT_STOP_SIGNAL": "yes"},
-                          capture_output=True, text=True, check=False, timeout=120)
-    assert (done.returncode, done.stdout) == (0, f"stopped by signal {number:d}\n"), done.stderr
 
 
 @pytest.mark.parametrize(("words", "reason"), [(("--", "no-such-program"), "no-such-program is in no directory of PATH"),

@@ -167,7 +167,7 @@ def check_later_removals(app, apply):
 
     apply("--outlive=1h")
     app.pod(lambda pod: all(has(pod)))
-    apply("--outlive=0s", "--no-sidecar")
+    apply("--outlive=0s", "--no-sidecar", "--stop-signal=TERM")
     app.pod(lambda pod: not any(has(pod)))
     assert "helm.sh/resource-policy" not in str(app.items("roles", "apis/rbac.authorization.k8s.io/v1"))
 

@@ -270,7 +270,7 @@ def test_neighbours_are_not_affected(app):
 # ---- the installer --------------------------------------------------------------------------------------------------
 
 
-@pytest.mark.parametrize(("options", "images"), [((), ["web:2.0"] * 2), (("--no-sidecar",), ["web:2.0"])], ids=["releaser", "none"])
+@pytest.mark.parametrize(("options", "images"), [((), ["web:2.0"] * 2), (("--no-sidecar", "--stop-signal=TERM"), ["web:2.0"])], ids=["releaser", "none"])
 def test_a_star_is_rejected_with_a_command_that_works(app, options, images):
     app.install(*options)
     app.rejects(lambda: app.set_image("*=web:1.0"), OVERWRITES)

@@ -43,7 +43,7 @@ def play_drill(page: Page) -> None:
     ensure(done.returncode == 0, done.stdout)
     header, *rows = (line.split() for line in done.stdout.splitlines())
     restarts = {row[0]: row[header.index("RESTARTS")] for row in rows}
-    ensure(restarts == dict.fromkeys(names, "0"), done.stdout)
+    ensure(restarts == dict.fromkeys(names, "1"), done.stdout)
 
 
 def guides(place: Place) -> None:

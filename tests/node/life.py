@@ -392,7 +392,7 @@ def play(node: Node, stories: list[Played], outage_s: float) -> None:
         list(pool.map(Played.go_on, stories))
     print(f"all stories have ended, or wait for a fault of the API server ({time.monotonic() - began:.0f} s)", flush=True)
 
-    for story in named(stories, "image_stop_signal", "stopped_kubelet", "cut_off_kubelet"):
+    for story in named(stories, "stopped_kubelet", "cut_off_kubelet"):
         story.go_on()
     if paused := named(stories, "chart_hang"):
         chart.hang_server(node)

@@ -237,7 +237,7 @@ class Injected:
 
 def crash_before_heirs(place: Place) -> None:
     """The crash stories have no sidecar, which would release the lease."""
-    app = Injected(place, PROVEN, "--replicas=3", "--no-sidecar")
+    app = Injected(place, PROVEN, "--replicas=3", "--no-sidecar", "--stop-signal=TERM")
     leader, others = app.begin_rollout()
     place.kill(leader)
     app.end(others)
@@ -245,7 +245,7 @@ def crash_before_heirs(place: Place) -> None:
 
 
 def crash_after_heirs(place: Place) -> None:
-    app = Injected(place, PROVEN, "--replicas=3", "--no-sidecar")
+    app = Injected(place, PROVEN, "--replicas=3", "--no-sidecar", "--stop-signal=TERM")
     leader, others = app.begin_rollout()
     app.end(others)
     place.kill(leader)
@@ -254,7 +254,7 @@ def crash_after_heirs(place: Place) -> None:
 
 def crash_in_recreate(place: Place) -> None:
     """The leader is killed while it drains. Only then does Kubernetes create the new Pods."""
-    app = Injected(place, DRAINS, "--drain-timeout=1m", "--no-sidecar")
+    app = Injected(place, DRAINS, "--drain-timeout=1m", "--no-sidecar", "--stop-signal=TERM")
     leader, others = app.begin_rollout()
     app.terminate([leader])
     wait_for(lambda: "asked to exit" in place.kubectl("logs", leader), "the leader to drain", PATIENCE_S, 1)

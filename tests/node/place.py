@@ -164,6 +164,9 @@ class Place:
     def restarts(self, pod: str) -> int:
         return sum(one["restartCount"] for one in self.get("api/v1", f"pods/{pod}")["status"].get("containerStatuses", ()))
 
+    def releaser_restarts(self, pod: str) -> int:
+        return int(self.field(f"pod/{pod}", '{.status.initContainerStatuses[?(@.name=="leasehold-release")].restartCount}'))
+
     def describe(self) -> str:
         """For a test that has failed."""
         lines = list(map(str, self.work()))

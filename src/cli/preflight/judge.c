@@ -251,10 +251,10 @@ static void judge_version(struct doctor_report *r, const struct facts *f, const 
         doctor_find(r, DOCTOR_OK, "version", "Kubernetes %s can run the releaser", version);
     } else if (minor > 0) {
         doctor_find(r, DOCTOR_FAIL, "version", "Kubernetes %s cannot run the releaser, which needs 1.%d", version, SIDECARS_MINOR);
-        doctor_advise(r, "give --no-sidecar");
+        doctor_advise(r, "give --no-sidecar and --stop-signal");
     } else {
         doctor_find(r, DOCTOR_WARN, "unchecked", "the server does not show its version");
-        doctor_advise(r, "give --no-sidecar if it is older than 1.%d", SIDECARS_MINOR);
+        doctor_advise(r, "give --no-sidecar and --stop-signal if it is older than 1.%d", SIDECARS_MINOR);
     }
 }
 
