@@ -143,6 +143,20 @@ static void await_turn(void)
             fail("LEASEHOLD_TURN_FD");
 }
 
+static void die_of(int number)
+{
+    raise(number);
+}
+
+/* With a handler, a converted stamper gets TERM although it counts as starting. It still dies of it, unless it is PID 1. */
+static void handle_term(void)
+{
+    struct sigaction before, handler = { .sa_handler = die_of, .sa_flags = (int)SA_RESETHAND | SA_RESTART };
+
+    if (sigaction(SIGTERM, NULL, &before) == 0 && before.sa_handler == SIG_DFL)
+        sigaction(SIGTERM, &handler, NULL);
+}
+
 int main(int argc, char **argv)
 {
     struct settings settings = parse(argc, argv);
@@ -164,5 +178,6 @@ int main(int argc, char **argv)
         start_child(&settings, fd, gate);
     close(gate[0]);
     close(gate[1]);
+    handle_term();
     stamp(fd, end_ns, (int)settings.exit_code, settings.busy);
 }
