@@ -1,5 +1,5 @@
-/* The state of the keeper, shared by its two files: keeper.c detects events, and keeper_orders.c carries out the orders that
- * keeper_states.c gives.
+/* The state of the keeper, shared by its files: keeper.c detects events, keeper_orders.c carries out the orders that keeper_states.c
+ * gives, and keeper_starting.c withholds the stop signal.
  *
  * Other files use only keeper_main() of shared.h. */
 #ifndef LEASEHOLD_SUPERVISOR_KEEPER_H
@@ -30,6 +30,13 @@
 /* How long after the end of --pause-limit the kernel's timer kills a keeper that has not killed the work. Frozen work does no harm. */
 #define KEEPER_PAUSE_LEAD_NS (5 * NS_PER_S)
 
+/* So long before the kill, at most, a process gets its signal although the program above it still lives (waiting.h). */
+#define KEEPER_CHILDREN_LEAD_NS (4 * NS_PER_S)
+
+/* So long after the end of all other processes, a filter gets its signal. If CMD has ended by itself, the failover waits for that. */
+#define KEEPER_FILTER_NS (4 * NS_PER_S)
+#define KEEPER_FILTER_AFTER_CRASH_NS (100 * NS_PER_MS)
+
 /* A process that the keeper has forked. It counts until all its descendants are gone, too. */
 struct keeper_child {
     pid_t pid;   /* also of its process group; 0: none */
@@ -49,7 +56,8 @@ struct keeper_term {
     /* The start. */
     int64_t latest_exec; /* CMD is not executed after this time */
     bool executed;
-    int start_error; /* errno of a failed start */
+    int start_error;      /* errno of a failed start */
+    int64_t starts_until; /* until then CMD counts as starting; 0 once a probe has shown that it has started */
 
     /* With --warm. A turn does not wait for the announcement, so both can be awaited at once. */
     struct supervisor_message turn; /* a TURN that came while CMD was starting */
@@ -66,8 +74,11 @@ struct keeper_term {
     bool lost;                     /* the work ends because the lease was lost */
     enum supervisor_reason reason; /* from the elector's newest STOP or MUST_KILL */
     int64_t hook_until;            /* in state HOOKING: when CMD gets the stop signal at the latest */
+    int64_t grace_ns;              /* of a planned stop: the drain timeout, or the shorter time of a probe that has failed */
+    bool withholds_signal;         /* the stop signal is due, but would only kill a CMD that is starting */
     int64_t signalled_at;          /* when CMD got the stop signal; 0: not yet */
     int64_t ended_at;              /* when CMD has ended, if it has left processes behind */
+    int64_t input_ended_at;        /* since when only filters are left; 0: not yet */
     int wait_status;               /* of CMD, as from waitpid(2) */
     enum supervisor_outcome outcome;
 };
@@ -162,6 +173,17 @@ void keeper_report(const struct keeper *k, enum log_event_kind kind, enum superv
 
 /* Sends a signal to CMD, or with --signal-group to its process group. */
 void keeper_signal_cmd(struct keeper *k, int signal);
+
+/* Return the stop signal that CMD would get now, and send it. */
+int keeper_stop_signal(const struct keeper *k);
+void keeper_send_stop_signal(struct keeper *k);
+
+/* True if CMD is starting, and would only die of the signal. False after a loss, which leaves no time to wait. */
+bool keeper_signal_cuts_start(const struct keeper *k, int signal, int64_t now);
+
+/* The first takes the place of the stop signal. The second sends that signal, and begins another grace period. */
+void keeper_withhold_signal(struct keeper *k);
+void keeper_end_withholding(struct keeper *k, int64_t now);
 
 /* Logs the result of a signal for the leftovers. */
 void keeper_report_leftovers(struct keeper *k, bool has_reached);

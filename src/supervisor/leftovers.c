@@ -69,7 +69,10 @@ static void signal_if_due(void *leftovers, const struct tree_process *p)
 {
     struct leftovers *l = leftovers;
     bool is_spared = (l->spares_group && p->group == l->group) || belongs_to_stopping_daemon(l, p);
+    is_spared = (is_spared || l->only_waiting) && !waiting_has_held(&l->waiting, p); /* a new process may be the command that saves */
     if (!p->alive || is_spared || was_reached(l, p))
+        return;
+    if (waiting_holds(&l->waiting, p))
         return;
 
     remember(l, p);
@@ -79,6 +82,7 @@ static void signal_if_due(void *leftovers, const struct tree_process *p)
 static bool signal_all_due(struct leftovers *l)
 {
     size_t before = l->count;
+    waiting_survey(&l->waiting, l->proc_fd, l->signal);
     if (tree_visit(l->proc_fd, getpid(), signal_if_due, l) < 0)
         tree_signal(l->proc_fd, getpid(), NULL, l->signal); /* a second signal is better than none */
     return l->count > before;
@@ -87,12 +91,20 @@ static bool signal_all_due(struct leftovers *l)
 bool leftovers_signal(struct leftovers *l, bool job_has_exited)
 {
     bool group_lives = kill(-l->group, 0) == 0 || errno != ESRCH;
+    l->waiting.filters_wait = true;
     l->job_finishes = job_has_exited && group_lives;
     l->spares_group = l->job_finishes || (l->group_has_signal && group_lives);
     l->all_ignore = l->signal != SIGTERM;
     if (l->all_ignore && tree_visit(l->proc_fd, getpid(), judge, l) < 0)
         l->all_ignore = false;
     return signal_all_due(l);
+}
+
+void leftovers_signal_waiting(struct leftovers *l)
+{
+    l->only_waiting = true;
+    signal_all_due(l);
+    l->only_waiting = false;
 }
 
 bool leftovers_signal_late(struct leftovers *l)

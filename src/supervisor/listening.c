@@ -31,6 +31,11 @@ static uint64_t mask_of(int proc_fd, pid_t pid, const char *label)
     return mask;
 }
 
+bool listening_ignores(int proc_fd, pid_t pid, int signal)
+{
+    return has(mask_of(proc_fd, pid, "\nSigIgn:"), signal);
+}
+
 bool listening_is_shell(int proc_fd, pid_t pid)
 {
     static const char *const shells[] = { "sh", "dash", "bash", "ash", "zsh", "ksh", "mksh", NULL };

@@ -11,6 +11,9 @@
  * if the process has ended. `proc_fd` is the open /proc. */
 bool listening_for(int proc_fd, pid_t pid, int signal);
 
+/* True if the process has set the signal to be ignored. */
+bool listening_ignores(int proc_fd, pid_t pid, int signal);
+
 /* True if the process runs a shell, by the name of its program. */
 bool listening_is_shell(int proc_fd, pid_t pid);
 

@@ -69,6 +69,9 @@ enum supervisor_message_kind {
     SUPERVISOR_WORK_OUT_OF_REACH, /* term: the kernel refuses signals for a process of the work, and nothing else can kill it */
     SUPERVISOR_WORK_PREPARED,     /* term: with --warm, CMD has announced that it waits for its turn */
     SUPERVISOR_TURN_READ,         /* term: with --warm, CMD has read its turn */
+    /* For a CMD that is starting, see keeper_starting.c. */
+    SUPERVISOR_SIGNAL_WITHHELD, /* to the elector. term: CMD has not got its stop signal, so a probe can still show that it has started */
+    SUPERVISOR_HAS_STARTED,     /* to the keeper. term: a probe has shown that */
     SUPERVISOR_MESSAGE_KINDS
 };
 

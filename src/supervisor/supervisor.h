@@ -63,6 +63,7 @@ struct supervisor_options {
     int64_t stop_timeout_ns;    /* --stop-timeout: time to stop after a loss, and for processes left by CMD; at most until kill_at */
     int64_t outage_timeout_ns;  /* if longer, it replaces that when the lease could not be renewed; at most until kill_at */
     int64_t drain_timeout_ns;   /* --drain-timeout: time to stop after TERM or INT, and after SUPERVISOR_STOP_REQUEST */
+    int64_t start_limit_ns;     /* CMD counts as starting for so long, or until SUPERVISOR_HAS_STARTED; 0: never */
     bool warm;                  /* --warm: CMD learns by a pipe when its term begins, see SUPERVISOR_TURN */
     bool pause;                 /* --on-outage=pause: freeze the work when the lease cannot be renewed, instead of stopping it */
     int64_t pause_limit_ns;     /* --pause-limit: work that was frozen for this long is killed */

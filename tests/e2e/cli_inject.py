@@ -56,7 +56,7 @@ def test_this_machine_does_not_count():
     ("--lock configmap", ["configmaps resourceNames: leaders verbs", "--keep-running --lock=configmap"]),
     ("--lock-name other", ["leases resourceNames: other verbs", "--keep-running --lock-name=other"]),
     ("--kubernetes-events --label-pod role=leader", ["events verbs: create", "pods verbs: patch"]),
-    ("--drain-timeout 1m --cleanup /in/the/pod", ["terminationGracePeriodSeconds: 72"]),
+    ("--drain-timeout 1m --cleanup /in/the/pod", ["terminationGracePeriodSeconds: 132"]),
     ("--http :9000 -vv --warm", ["containerPort: 9000", " -vv ", " --warm "]),
     ("--warm --warm-announces -- work --warm-announces", ['LEASEHOLD_WARM_ANNOUNCES value: "yes"', "-- work --warm-announces"]),
     ("--outlive 1h", ["--outlive-key-file=/.leasehold/outlive/key --outlive-address=:14040", "secretName: reports-outlive", "watch update ---"]),

@@ -18,6 +18,6 @@ add_executable(supervisor_puppet supervisor_puppet.c)
 target_link_libraries(supervisor_puppet PRIVATE module_supervisor)
 target_link_options(supervisor_puppet PRIVATE ${supervisor_puppet_wraps})
 set_target_properties(supervisor_puppet PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
-foreach(part deadlines events kills leftovers phases)
+foreach(part deadlines events kills leftovers phases starting)
   e2e_test(e2e/supervisor/${part} supervisor_${part}.py ENVIRONMENT LSAN_OPTIONS=detect_leaks=0) # LeakSanitizer needs ptrace and /proc
 endforeach()

@@ -17,12 +17,14 @@ def await_file(name):
     while not os.path.exists(name):
         time.sleep(0.01)
 def on_signal(number, _):
-    if kind == "shields":
+    if kind.startswith("shields"):
         signal.signal(number, signal.SIG_IGN)
     say("got " + signal.Signals(number).name)
     open("got", "w").close()
 
 kind = "".join(sys.argv[1:])
+if kind == "bare-wrapper":
+    sys.exit(subprocess.call([sys.executable, "-S", "program.py"]))
 for number in (signal.SIGTERM,) if kind in ("helper", "wrapper") else (signal.SIGTERM, signal.SIGQUIT, signal.SIGWINCH):
     signal.signal(number, (lambda *_: None) if kind == "wrapper" else on_signal)
 if kind == "wrapper":
@@ -31,8 +33,12 @@ if kind == "daemon":
     os.setsid()
 if kind == "with-helper":
     subprocess.Popen(["sh", "-c", "until [ -e go ]; do sleep 0.01; done; sleep 600; :"])
+if kind.endswith("pool"):
+    task = subprocess.Popen(["sh", "-c", "until [ -e go ]; do sleep 0.01; done"])
 open("ready", "w").close()
 await_file("got")
+if kind.endswith("pool") and task.wait() != 0:
+    sys.exit("the task was cut")
 if kind == "saver":
     subprocess.Popen(["sh", "-c", "until [ -e go ]; do sleep 0.01; done; echo saved"])
 else:
@@ -89,7 +95,8 @@ SHAPES = {
     "a_second_script_with_a_trap": ("sh trap.sh; :", (), "TERM"),
     "a_second_script_that_ignores_term": ("sh ignore.sh; :", (), "TERM"),
     "a_second_script_that_ignores_quit": ("trap 'exit 131' QUIT; sh ignore.sh & wait", (QUIT,), "QUIT"),
-    "a_wrapper_that_handles_term_and_only_waits": (f"{RUN} wrapper; :", (), "TERM"),
+    "a_wrapper_without_a_handler": (f"{RUN} bare-wrapper; :", (), "TERM"),
+    "a_program_that_reads_a_pipe": (f"sleep 600 | {RUN}", (), "TERM"),
     "a_script_that_exits_with_0_on_quit": (f"trap 'exit 0' QUIT; {RUN} & wait", (QUIT,), "QUIT"),
     "a_program_that_handles_winch": (f"trap 'exit 0' WINCH; {RUN} & wait", (WINCH,), "WINCH"),
     "a_save_in_a_process_that_outlives_the_program": (f"{RUN} saver; :", (), "TERM"),
@@ -125,6 +132,73 @@ def test_a_program_that_shields_its_save_gets_no_term(words):
         run.move_to(run.now + DRAIN_TIMEOUT - 1)
         run.settle()
         assert_saves(run, "QUIT", "stopped")
+
+
+# ---- a program stops its own children ----
+
+def pass_real_time(run):
+    """The keeper looks at the processes that wait whenever it has been idle for 50 ms."""
+    run.settle()
+    time.sleep(0.2)
+
+
+@pytest.mark.parametrize("kind", ["pool", "shields-pool"])
+def test_a_task_of_the_program_finishes(kind):
+    with script(f"{RUN} {kind}; :") as run:
+        run.send("handover")
+        await_end_of_cmd(run)
+        run.wait("the signal", lambda: signals(run))
+        run.move_to(run.now + DRAIN_TIMEOUT - STOP_TIMEOUT - 1)
+        pass_real_time(run)
+        assert_saves(run, "TERM", "stopped")
+
+
+@pytest.mark.parametrize(("order", "lease", "delay"), [
+    pytest.param("handover", None, DRAIN_TIMEOUT - STOP_TIMEOUT, id="handover"),
+    pytest.param("loss", None, STOP_TIMEOUT // 2, id="loss"),
+    pytest.param("handover", 2 * S + 150 * MS, S, id="lease"),
+])
+def test_the_child_of_a_wrapper_that_only_waits_gets_its_signal_before_the_kill(order, lease, delay):
+    with script(f"{RUN} wrapper; :", lease=lease) as run:
+        run.send(order)
+        await_end_of_cmd(run)
+        assert_signal_comes_at(run, run.now + delay)
+        assert_saves(run, "TERM", "stopped")
+
+
+def test_no_child_waits_after_a_crash():
+    with script(f"{RUN} wrapper & {AFTER_READY}; exit 1") as run:
+        run.hears("exited")
+        run.wait("the signal", lambda: signals(run))
+
+
+# ---- a filter ends with its input ----
+
+@pytest.mark.parametrize("filter_", ["tee file", "cat | cat", "while read line; do sleep 0.1; echo $line; done"])
+def test_a_filter_passes_the_last_words_on(filter_):
+    with script(f"{RUN} | {filter_}") as run:
+        run.send("handover")
+        await_end_of_cmd(run)
+        run.move_to(run.now + DRAIN_TIMEOUT - 1)
+        pass_real_time(run)
+        assert_saves(run, "TERM", "stopped")
+
+
+@pytest.mark.parametrize(("ending", "delay", "outcome"), [("wait", 4 * S, "stopped"), (f"{AFTER_READY}; exit 1", 100 * MS, "ended")], ids=["stop", "crash"])
+def test_a_program_that_only_looks_like_a_filter_gets_its_signal(ending, delay, outcome):
+    with script(f"echo | (: >ready; exec sleep 600) & {ending}") as run:
+        if outcome == "stopped":
+            run.send("handover")
+        await_end_of_cmd(run)
+
+        def has_ended():
+            run.move_to(run.now + delay // 2)
+            pass_real_time(run)
+            return outcome in run.heard()
+        began = run.now
+        run.wait("the end", has_ended)
+        assert run.now - began >= delay
+        assert "killed" not in run.heard()
 
 
 # ---- new members of a group that has got the signal by --signal-group ----

@@ -5,7 +5,8 @@
  *
  * The elector passes each packet "KIND TERM KILL_AT STOP_AT LATEST_START" on to the keeper, and each answer back.
  *
- * Options of the supervisor: warm, pause, once, signal-group, cgroup, stop-signal=N, run-as=USER, cleanup=SCRIPT
+ * Options of the supervisor: warm, pause, once, signal-group, cgroup, stop-signal=N, run-as=USER, cleanup=SCRIPT, hook=SCRIPT,
+ *   start-limit=NS
  * Defences that are taken away: no-timer, no-watchdog, no-death-signal, no-tether, no-child-kill, no-group-kill, no-lists, no-scan,
  *   no-release-timeout
  * Faults:
@@ -254,6 +255,8 @@ static const char *const kinds[SUPERVISOR_MESSAGE_KINDS] = {
     [SUPERVISOR_WORK_OUT_OF_REACH] = "out-of-reach",
     [SUPERVISOR_WORK_PREPARED] = "prepared",
     [SUPERVISOR_TURN_READ] = "turn-read",
+    [SUPERVISOR_SIGNAL_WITHHELD] = "withheld",
+    [SUPERVISOR_HAS_STARTED] = "has-started",
 };
 
 /* For WORK_STOPPED, the elector reports the outcome instead of the kind. */
@@ -268,6 +271,8 @@ static const char *const outcomes[SUPERVISOR_OUTCOMES] = {
     [SUPERVISOR_NOT_STARTED_CLEANED] = "cleaned",
 };
 
+enum { PROBE_GRACE_S = 7 }; /* of the kind "probe-failed" */
+
 static struct supervisor_message parse(char *text)
 {
     struct supervisor_message m = { .kind = SUPERVISOR_STOP, .stop = SUPERVISOR_STOP_REQUEST }; /* the kind "handover" */
@@ -279,6 +284,9 @@ static struct supervisor_message parse(char *text)
     for (uint32_t kind = 0; kind < SUPERVISOR_MESSAGE_KINDS; kind++)
         if (kinds[kind] && strcmp(kinds[kind], text) == 0)
             m = (struct supervisor_message){ .kind = kind };
+    if (strcmp(text, "probe-failed") == 0)
+        m.grace_ns = PROBE_GRACE_S * NS_PER_S;
+    m.runs_hook = word("hook=") && m.stop == SUPERVISOR_STOP_REQUEST;
     m.term = strtoull(at, &at, 10);
     m.kill_at_boot_ns = strtoll(at, &at, 10);
     m.stop_at_boot_ns = strtoll(at, &at, 10);
@@ -312,6 +320,8 @@ static void relay(void *user, int keeper_fd)
 static struct supervisor_options options_for(char **command, const char *path)
 {
     static char *cleanup[] = { "/bin/sh", "-c", NULL, NULL };
+    static char *hook[] = { "/bin/sh", "-c", NULL, NULL };
+    static char hook_variable[] = "HOOK=yes";
     static struct user user;
     struct supervisor_options options = supervisor_options_default();
 
@@ -330,6 +340,13 @@ static struct supervisor_options options_for(char **command, const char *path)
         options.stop_signal = (int)strtol(word("stop-signal="), NULL, 10);
     if (word("run-as=") && user_find(word("run-as="), &user, (char[MESSAGE_MAX]){ 0 }) == 0)
         options.as = &user;
+    if (word("start-limit="))
+        options.start_limit_ns = strtoll(word("start-limit="), NULL, 10);
+    if (word("hook=")) {
+        hook[2] = word("hook=");
+        options.hook = hook;
+        options.hook_variable = hook_variable;
+    }
     if (word("cleanup=")) {
         cleanup[2] = word("cleanup=");
         options.cleanup = cleanup;

@@ -36,7 +36,8 @@ static void derive_needs(const struct run_config *c, const struct arguments *a, 
     needs->reads_pods = (c->has_slots || c->one_of) && options_value(c->options, SETTING_SELECTOR)[0];
     needs->writes_events = options_number(c->options, SETTING_KUBERNETES_EVENTS) != 0;
     needs->healthy_s = (c->rollout.healthy_after_ns + NS_PER_S - 1) / NS_PER_S;
-    needs->stop_s = c->supervisor.drain_timeout_ns / NS_PER_S + c->options->traits.cleanup_ns / NS_PER_S;
+    int64_t withheld_ns = time_min(c->supervisor.drain_timeout_ns, run_config_start_limit_ns(c)); /* the stop signal of a starting worker */
+    needs->stop_s = (withheld_ns + c->supervisor.drain_timeout_ns) / NS_PER_S + c->options->traits.cleanup_ns / NS_PER_S;
 
     for (size_t i = 0; i < SETTINGS; i++)
         if (a->given->values[i].text && matters_to_release(release, i))

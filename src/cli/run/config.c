@@ -11,6 +11,8 @@
 
 enum { ONCE_EVERY_MIN_S = 2, SKIPPED_STATUS_MAX = 255 };
 #define HEALTHY_AFTER_NS (5 * NS_PER_S)
+/* So long a worker counts as starting, beyond the time that its probes allow. It is the default of progressDeadlineSeconds. */
+#define START_LIMIT_NS (600 * NS_PER_S)
 #define CLEANUP_TIMEOUT_NS (2 * NS_PER_S)
 #define CLEANUP_TIMEOUT_MIN_NS (100 * NS_PER_MS)
 /* With --on-outage=pause, the work is frozen between stop_at and SUPERVISOR_KILL_LEAD_NS before kill_at. */
@@ -175,11 +177,20 @@ static bool reserve_drain(struct run_config *c, char message[FLAGS_MESSAGE_MAX])
     return read_election(c, message);
 }
 
+int64_t run_config_start_limit_ns(const struct run_config *c)
+{
+    /* --signal-group asks for a signal to CMD's children, too, which a plain Pod never sends. */
+    return c->supervisor.group ? 0 : START_LIMIT_NS + vitals_start_limit_ns(c->vitals, false);
+}
+
 static bool read_vitals(struct run_config *c, const struct arguments *a, char message[FLAGS_MESSAGE_MAX])
 {
     for (enum vital_kind kind = 0; kind < VITALS; kind++)
         if (!vital_spec_read(kind, a->values[FLAG_STARTUP_PROBE + (int)kind], &c->vitals[kind], message))
             return false;
+
+    if (c->supervisor.in_application)
+        c->supervisor.start_limit_ns = run_config_start_limit_ns(c);
     return true;
 }
 

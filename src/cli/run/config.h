@@ -96,4 +96,7 @@ struct run_config {
 int run_config_read(const struct arguments *a, struct run_config *ret, char message[FLAGS_MESSAGE_MAX]);
 void run_config_free(struct run_config *c);
 
+/* Returns how long a worker can count as starting with --in-application. 0: its stop signal is never withheld. */
+int64_t run_config_start_limit_ns(const struct run_config *c);
+
 #endif

@@ -42,8 +42,10 @@ static void enter(struct elector *x, enum work_state state)
         vitals_end(&x->vitals);
     }
 
-    if (state == WORK_IDLE)
+    if (state == WORK_IDLE) {
         x->hangs = x->is_out_of_reach = false;
+        vitals_forget_start(&x->vitals);
+    }
 }
 
 /* ---- starting and stopping the work ---- */
@@ -511,6 +513,9 @@ struct elector_orders elector_on_message(struct elector *x, const struct supervi
         x->is_out_of_reach = m->term == x->start.term;
         keep_leases_of_survivor(x);
         break;
+    case SUPERVISOR_SIGNAL_WITHHELD:
+        vitals_await_start(&x->vitals);
+        break;
     case SUPERVISOR_CMD_EXITED: /* the leader renews the lease until the whole process tree has ended */
         x->has_exited = true;
         vitals_end(&x->vitals);
@@ -571,7 +576,17 @@ static void follow_label(struct elector *x)
         notice_withhold_label(x->elections[i], withholds);
 }
 
-void elector_on_probes(struct elector *x)
+static void report_start(struct elector *x)
+{
+    bool is_news = x->vitals.start == VITALS_STARTED && x->started_term != x->start.term;
+    if (!is_news || x->config->supervisor.start_limit_ns == 0)
+        return;
+
+    x->started_term = x->start.term;
+    order_keeper(x, &(struct supervisor_message){ .kind = SUPERVISOR_HAS_STARTED, .term = x->start.term });
+}
+
+struct elector_orders elector_on_probes(struct elector *x)
 {
     /* A failed probe ends the run, so that Kubernetes counts a restart, and backs off. */
     if (has_failed_probe(x) && !x->closes_after_probe) {
@@ -581,6 +596,8 @@ void elector_on_probes(struct elector *x)
 
     follow_label(x);
     report_health(x);
+    report_start(x);
+    return take_orders(x);
 }
 
 void elector_on_check(struct elector *x, enum health_verdict verdict, bool passes)

@@ -121,7 +121,7 @@ static int follow(struct run_loop *l)
     while (read_events(l)) {
         read_hardware_clock(l);
         vitals_runner_dispatch(l->vitals_runner);
-        elector_on_probes(x);
+        carry_out(l, elector_on_probes(x));
         outputs_on_probes(&l->outputs);
 
         if (!await_input(l))

@@ -35,11 +35,19 @@ static void enter(struct vitals *v, enum vitals_state state)
         v->each[kind].is_awaited = false;
 }
 
+static enum vital_kind probe_of_start(const struct vitals *v)
+{
+    if (v->specs[VITAL_STARTUP].action != VITAL_NONE)
+        return VITAL_STARTUP;
+    return v->specs[VITAL_READINESS].action != VITAL_NONE ? VITAL_READINESS : VITAL_LIVENESS;
+}
+
 /* ---- the worker ---- */
 
 void vitals_start(struct vitals *v, int64_t now_ns)
 {
     v->origin_ns = now_ns;
+    v->start = VITALS_STARTING;
     for (enum vital_kind kind = 0; kind < VITALS; kind++)
         plan_first(v, kind, 0);
     enter(v, VITALS_RUNNING);
@@ -66,13 +74,25 @@ void vitals_end(struct vitals *v)
     enter(v, VITALS_IDLE);
 }
 
+void vitals_await_start(struct vitals *v)
+{
+    if (v->start == VITALS_STARTING)
+        v->start = VITALS_START_AWAITED;
+}
+
+void vitals_forget_start(struct vitals *v)
+{
+    v->start = VITALS_NO_WORKER;
+}
+
 /* ---- attempts ---- */
 
 int64_t vitals_due_ns(const struct vitals *v, enum vital_kind kind)
 {
     bool has_started = v->each[VITAL_STARTUP].passes;
     bool has_turn = kind == VITAL_STARTUP ? !has_started : has_started;
-    bool applies = v->state == VITALS_RUNNING && v->specs[kind].action != VITAL_NONE && has_turn;
+    bool awaits_start = v->state == VITALS_IDLE && v->start == VITALS_START_AWAITED && kind == probe_of_start(v);
+    bool applies = (v->state == VITALS_RUNNING || awaits_start) && v->specs[kind].action != VITAL_NONE && has_turn;
     const struct vital *other = &v->each[kind == VITAL_LIVENESS ? VITAL_READINESS : VITAL_LIVENESS];
     int64_t free_ns = v->specs[kind].action == VITAL_EXEC && other->is_awaited ? other->began_ns + APART_NS : 0;
     return applies && !v->each[kind].is_awaited ? v->origin_ns + time_max(v->each[kind].next_ns, free_ns) : INT64_MAX;
@@ -92,6 +112,8 @@ static bool count_success(struct vitals *v, enum vital_kind kind, int64_t age_ns
         return false;
 
     p->passes = true;
+    if (kind == probe_of_start(v))
+        v->start = VITALS_STARTED;
     if (kind == VITAL_STARTUP) {
         plan_first(v, VITAL_LIVENESS, age_ns);
         plan_first(v, VITAL_READINESS, age_ns);
@@ -103,7 +125,7 @@ static bool count_failure(struct vitals *v, enum vital_kind kind)
 {
     struct vital *p = &v->each[kind];
     p->successes = 0;
-    if (++p->failures != v->specs[kind].failure_threshold)
+    if (v->state == VITALS_IDLE || ++p->failures != v->specs[kind].failure_threshold)
         return false;
 
     p->passes = false;
@@ -122,6 +144,8 @@ bool vitals_end_attempt(struct vitals *v, enum vital_kind kind, int64_t now_ns, 
         return false;
     p->is_awaited = false;
     p->last = result;
+    if (result == VITAL_SUCCESS && kind == VITAL_LIVENESS && kind == probe_of_start(v)) /* also within its delay */
+        v->start = VITALS_STARTED;
 
     int64_t delay_ns = v->specs[kind].delay_s * NS_PER_S;
     if (result == VITAL_SUCCESS && p->began_ns < delay_ns) { /* the worker keeps the rest of its delay */

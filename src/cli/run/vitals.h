@@ -7,6 +7,8 @@
  * Until a probe has succeeded once, it has extra attempts between those of its period, so that a handover does not take a period longer.
  * Their failures do not count. On trial, the liveness probe also has them during its delay: waiting for its end would keep the Pod unready.
  *
+ * While the keeper withholds the stop signal of a starting worker, the probe that shows its start goes on in IDLE, and cannot fail.
+ *
  * Not here: the processes of the attempts, and the log (vitals_runner.h). */
 #ifndef LEASEHOLD_CLI_RUN_VITALS_H
 #define LEASEHOLD_CLI_RUN_VITALS_H
@@ -17,6 +19,9 @@
 #define VITALS_START_MAX_NS (NS_PER_S * 3600 * 24 * 365) /* keeps sums of times from overflowing */
 
 enum vitals_state { VITALS_IDLE = 0, VITALS_RUNNING, VITALS_PAUSED, VITALS_FAILED };
+
+/* A worker has started when it has passed its startup probe, or else its readiness probe, or else its liveness probe. */
+enum vitals_start { VITALS_NO_WORKER = 0, VITALS_STARTING, VITALS_START_AWAITED, VITALS_STARTED };
 
 /* UNKNOWN: the attempt could not be started. As for the kubelet, that is neither a success nor a failure. */
 enum vital_result { VITAL_UNKNOWN = 0, VITAL_SUCCESS, VITAL_FAILURE };
@@ -38,6 +43,7 @@ struct vitals {
     const struct vital_spec *specs; /* one for each kind */
     bool is_on_trial;               /* set it before vitals_start() if the worker must prove its revision */
     enum vitals_state state;
+    enum vitals_start start;
     enum vital_kind failed;       /* in VITALS_FAILED */
     int64_t origin_ns, paused_ns; /* when the worker's age was 0, and when it was paused */
     struct vital each[VITALS];
@@ -48,6 +54,9 @@ void vitals_start(struct vitals *v, int64_t now_ns);
 void vitals_pause(struct vitals *v, int64_t now_ns);
 void vitals_resume(struct vitals *v, int64_t now_ns);
 void vitals_end(struct vitals *v);
+/* Its stop signal is withheld; and it is gone. */
+void vitals_await_start(struct vitals *v);
+void vitals_forget_start(struct vitals *v);
 
 /* Returns when the next attempt is due; INT64_MAX: none is planned. */
 int64_t vitals_due_ns(const struct vitals *v, enum vital_kind kind);

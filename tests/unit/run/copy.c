@@ -289,7 +289,7 @@ static void turn_elector(struct copy *c, int64_t now_ns)
         if (!carry_out(c, elector_on_event(x, e, now_ns)))
             return;
     run_probes(c, now_ns);
-    elector_on_probes(x);
+    carry_out(c, elector_on_probes(x));
 
     while (mailbox_take(&c->keeper.out, &m)) {
         trace_message(c, &m);

@@ -329,6 +329,8 @@ static void on_message_for_work(struct fake_keeper *k, const struct supervisor_m
             on_deadline(k, m->kill_at_boot_ns, m->stop_at_boot_ns);
         check_reach(k);
         break;
+    case SUPERVISOR_HAS_STARTED: /* these programs have a handler, so their signal is never withheld */
+        break;
     case SUPERVISOR_PAUSE:
         step(k, KEEPER_PAUSE);
         break;

@@ -1,0 +1,134 @@
+#include "supervisor/waiting.h"
+
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "supervisor/listening.h"
+
+/* ---- the list ---- */
+
+static struct waiting_process *find(struct waiting *w, pid_t pid)
+{
+    for (size_t i = 0; i < w->count; i++)
+        if (w->list[i].process.pid == pid)
+            return &w->list[i];
+    return NULL;
+}
+
+/* Returns NULL if the list is full. */
+static struct waiting_process *find_or_add(struct waiting *w, const struct tree_process *p)
+{
+    struct waiting_process *known = find(w, p->pid);
+    if (known && known->process.start == p->start)
+        return known;
+    if (!known && w->count == WAITING_PROCESSES_MAX)
+        return NULL;
+
+    struct waiting_process *added = known ? known : &w->list[w->count++];
+    *added = (struct waiting_process){ .process = *p };
+    return added;
+}
+
+/* What holds for a process or for one above it. */
+struct lineage {
+    bool is_below_program, is_filter, has_waited;
+};
+
+static struct lineage lineage_of(struct waiting *w, const struct tree_process *p)
+{
+    struct lineage found = { .is_filter = false };
+    const struct waiting_process *at = find(w, p->pid);
+    if (!at)
+        at = find(w, p->parent);
+
+    /* A reused PID could close a circle. */
+    for (size_t steps = 0; at && steps < w->count; at = find(w, at->process.parent), steps++) {
+        found.is_below_program |= at->stops_children && at->process.pid != p->pid;
+        found.is_filter |= at->is_filter;
+        found.has_waited |= at->has_waited;
+    }
+    return found;
+}
+
+/* ---- the survey ---- */
+
+struct survey {
+    struct waiting *waiting;
+    int proc_fd, signal;
+    struct stat our_input; /* CMD has inherited it, and it does not end with the worker */
+};
+
+static bool reads_pipe_of_worker(const struct survey *s, pid_t pid)
+{
+    char name[32];
+    struct stat input;
+
+    snprintf(name, sizeof name, "%d/fd/0", (int)pid);
+    if (fstatat(s->proc_fd, name, &input, 0) != 0 || !S_ISFIFO(input.st_mode))
+        return false;
+    return input.st_dev != s->our_input.st_dev || input.st_ino != s->our_input.st_ino;
+}
+
+static void note(void *survey, const struct tree_process *p)
+{
+    const struct survey *s = survey;
+    struct waiting_process *known = p->alive ? find_or_add(s->waiting, p) : NULL;
+    if (!known)
+        return;
+
+    bool listens = known->stops_children || listening_for(s->proc_fd, p->pid, s->signal);
+    known->process = *p;
+    known->is_found = true;
+    known->stops_children = listens && !listening_is_shell(s->proc_fd, p->pid);
+    known->is_filter = !listens && reads_pipe_of_worker(s, p->pid);
+}
+
+void waiting_survey(struct waiting *w, int proc_fd, int signal)
+{
+    struct survey survey = { .waiting = w, .proc_fd = proc_fd, .signal = signal };
+    fstat(STDIN_FILENO, &survey.our_input);
+
+    for (size_t i = 0; i < w->count; i++) {
+        w->list[i].has_waited = w->list[i].waits;
+        w->list[i].waits = w->list[i].is_found = false;
+    }
+    if (tree_visit(proc_fd, getpid(), note, &survey) < 0)
+        return;
+
+    size_t kept = 0;
+    for (size_t i = 0; i < w->count; i++)
+        if (w->list[i].is_found)
+            w->list[kept++] = w->list[i];
+    w->count = kept;
+
+    w->only_filters = true;
+    for (size_t i = 0; i < w->count && w->only_filters; i++)
+        w->only_filters = lineage_of(w, &w->list[i].process).is_filter;
+}
+
+/* ---- questions ---- */
+
+bool waiting_holds(struct waiting *w, const struct tree_process *p)
+{
+    struct lineage lineage = lineage_of(w, p);
+    bool must_wait = (w->children_wait && lineage.is_below_program) || (w->filters_wait && lineage.is_filter);
+
+    struct waiting_process *known = must_wait ? find_or_add(w, p) : NULL;
+    if (known)
+        known->waits = true;
+    return known != NULL;
+}
+
+bool waiting_has_held(struct waiting *w, const struct tree_process *p)
+{
+    return lineage_of(w, p).has_waited;
+}
+
+bool waiting_holds_any(const struct waiting *w)
+{
+    for (size_t i = 0; i < w->count; i++)
+        if (w->list[i].waits)
+            return true;
+    return false;
+}

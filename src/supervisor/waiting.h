@@ -1,0 +1,46 @@
+/* Which of the processes that CMD has left behind *wait* for their stop signal, because they are meant to end without one:
+ * - A process below a program that listens for the signal. That program stops its own children, or lets them finish their tasks. A shell is
+ *   no such program: it runs its trap only when its child has ended.
+ * - A *filter*, such as `tee`: it reads a pipe of the worker, and would only die of the signal. It ends with its input, and so do its
+ *   children.
+ *
+ * Not here: the signals (leftovers.h), and when the waits end (keeper.c). */
+#ifndef LEASEHOLD_SUPERVISOR_WAITING_H
+#define LEASEHOLD_SUPERVISOR_WAITING_H
+
+#include "supervisor/tree.h"
+
+enum { WAITING_PROCESSES_MAX = 1024 }; /* further processes do not wait */
+
+struct waiting_process {
+    struct tree_process process;
+    bool stops_children; /* it stays set, since a program can ignore the signal once it has got it */
+    bool is_filter;
+    bool is_found;   /* by the last survey */
+    bool has_waited; /* before the last survey */
+    bool waits;      /* since then */
+};
+
+/* Begin with zeros. The caller sets the first two fields. */
+struct waiting {
+    bool children_wait;
+    bool filters_wait;
+
+    bool only_filters; /* the last survey has found no process that could still write to them */
+    size_t count;
+    struct waiting_process list[WAITING_PROCESSES_MAX];
+};
+
+/* Looks at the caller's descendants. Call it before each round of signals, which changes what /proc shows. */
+void waiting_survey(struct waiting *w, int proc_fd, int signal);
+
+/* Returns true, and remembers it, if a process whose signal is due must wait. */
+bool waiting_holds(struct waiting *w, const struct tree_process *p);
+
+/* True if the process or one above it has waited until this round. */
+bool waiting_has_held(struct waiting *w, const struct tree_process *p);
+
+/* True if a process waits since this round. */
+bool waiting_holds_any(const struct waiting *w);
+
+#endif
