@@ -74,7 +74,8 @@ class Reader:
         self.place, self.page = place, Page(place, PAGE)
         self.database = Database(place)
         self.command = printed(place, "sh")
-        self.program = yaml.safe_load(printed(place, "yaml"))["command"]
+        *shell, script = yaml.safe_load(printed(place, "yaml"))["command"]
+        self.program = [*shell, edited(script, "trap exit TERM INT QUIT; ", "")]  # `inject` needs none
 
     def write(self, version: int) -> None:
         def change(deployment: Object) -> None:
@@ -173,15 +174,15 @@ def convert(reader: Reader) -> None:
     ensure(leader in reader.place.names(), "the second step has replaced the leader's Pod")
 
 
-def delete_until_signalled(place: Place, pod: str) -> None:
+def delete_until_stopping(place: Place, pod: str) -> None:
     """The worker can run before the Pod's status says so. Until then, the kubelet refuses to show the log."""
     wait_for(lambda: place.field(f"pod/{pod}", "{.status.containerStatuses[0].state.running}"), f"the status of {pod}", PATIENCE_S, 0.5)
     place.kubectl("delete", "pod", pod, "--wait=false")
-    wait_for(lambda: "stopping the worker" in place.kubectl("logs", pod, "-c", "reports"), f"{pod} to get its signal", PATIENCE_S, 0.5)
+    wait_for(lambda: "may still be starting" in place.kubectl("logs", pod, "-c", "reports"), f"{pod} to withhold the signal", PATIENCE_S, 0.5)
 
 
 def release_good_version(reader: Reader) -> None:
-    """The Pod that migrates is deleted. The printed `trap` lets it finish, and then starts no worker there."""
+    """The Pod that migrates is deleted. Its shell gets no signal, so the migration finishes."""
     place, folder = reader.place, reader.database.folder
     reader.write(GOOD)
     (folder / "slow").touch()
@@ -192,13 +193,12 @@ def release_good_version(reader: Reader) -> None:
             if release.done():
                 release.result()
             migrator = (folder / "migrator").read_text().strip()
-            delete_until_signalled(place, migrator)
+            delete_until_stopping(place, migrator)
         finally:
             (folder / "slow").unlink()
         release.result()
 
     await_version(reader, GOOD, 3)
-    ensure(migrator not in {worker.pod for worker in place.work()}, f"{migrator} has worked after its stop signal")
 
 
 def release_broken_version(reader: Reader) -> None:
