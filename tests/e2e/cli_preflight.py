@@ -240,7 +240,7 @@ def test_a_dead_webhook_fails_the_check() -> None:
 def test_a_healthy_check_warns_only_of_the_node_even_with_an_old_server() -> None:
     with DevServer(LEASEHOLD, "--enable-faults") as dev:
         dev.fault(action="refuse", code=404, skip=1, count=1)  # the SelfSubjectReview, which follows /version
-        code, said = check(dev.url, "--lease-duration=10m", "--", "true")
+        code, said = check(dev.url, "--lease-duration=10m", "--stop-signal=TERM", "--", "true")
     assert "  identity: " not in said, said
     assert code == 0 and set(re.findall(r"(?m)^warn  (\w+)", said)) <= {"memory", "priority", "freezer"}, said
 
