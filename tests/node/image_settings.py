@@ -47,7 +47,7 @@ def listens(address: str) -> bool:
 
 def image_of_nginx(place: Place) -> None:
     """With QUIT in its image and no option, nginx finishes a download in a handover. TERM would cut it."""
-    site = place.data / "site"
+    site = place.node.folder / f"site-{place.name}"
     (site / "1").mkdir(parents=True)
     with open(site / "1/download", "wb") as download:
         download.truncate(DOWNLOAD_SIZE)
