@@ -198,14 +198,10 @@ static struct supervisor_message new_stop_order(const struct elector *x, int rea
 
     m.runs_hook = x->config->pre_stop.action != VITAL_NONE && x->work == WORK_RUNNING;
 
-    /* A worker that hangs needs no time to finish its work. */
+    m.stop = SUPERVISOR_STOP_REQUEST;
     if (x->hangs) {
         m.reason = SUPERVISOR_REASON_CHECK_FAILED;
-        return m;
-    }
-
-    m.stop = SUPERVISOR_STOP_REQUEST;
-    if (has_failed_probe(x)) {
+    } else if (has_failed_probe(x)) {
         m.reason = SUPERVISOR_REASON_PROBE_FAILED;
         m.grace_ns = x->config->vitals[x->vitals.failed].grace_s * NS_PER_S;
     }

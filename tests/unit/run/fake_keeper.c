@@ -295,8 +295,6 @@ static void on_stop(struct fake_keeper *k, const struct supervisor_message *m)
         give_grace(k, m->grace_ns);
 
     bool runs_hook = m->runs_hook && k->state == KEEPER_RUNNING;
-    if (runs_hook && is_loss)
-        give_grace(k, k->options->stop_timeout_ns);
     if (runs_hook)
         step(k, KEEPER_HOOK_DUE);
     else
@@ -448,7 +446,7 @@ static void reap(struct fake_keeper *k)
     if (!p->is_alive && k->has_cleanup && k->executed && !k->cleans) {
         step(k, KEEPER_CLEANUP_DUE);
     } else if (!p->is_alive) {
-        step(k, k->options->once && k->lost ? KEEPER_TREE_GONE_ONCE : KEEPER_TREE_GONE);
+        step(k, k->options->once && (k->lost || k->reason == SUPERVISOR_REASON_CHECK_FAILED) ? KEEPER_TREE_GONE_ONCE : KEEPER_TREE_GONE);
     } else if (has_cmd_ended && !k->has_reported_exit) {
         k->has_reported_exit = true;
         step(k, KEEPER_CMD_EXITED);

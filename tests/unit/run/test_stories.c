@@ -303,9 +303,9 @@ static void a_worker_that_hangs_gives_way(void **state)
     (void)state;
     lead(a, "g --check c --check-interval 1s");
     start(b, "g");
-    a->program = (struct program){ .fails_check = true, .stop_ms = 20 * S };
-    pass(8 * S);
-    EXPECT_TRACE(a, "STOP killed");
+    a->program = (struct program){ .fails_check = true, .stop_ms = 60 * S };
+    pass(30 * S);
+    EXPECT_TRACE(a, "DRAIN killed");
     EXPECT(a->keeper.reason == SUPERVISOR_REASON_CHECK_FAILED && works(b));
 
     a->program.fails_check = false;
@@ -337,7 +337,7 @@ static void a_takeover_kills_a_worker_that_is_stopping_after_a_failure(void **st
 
         take_over(a->elector.elections[0]);
         EXPECT(!works(a));
-        EXPECT_TRACE(a, i == 0 ? "STOP KILL killed" : "DRAIN KILL killed DONE");
+        EXPECT_TRACE(a, i == 0 ? "DRAIN KILL killed" : "DRAIN KILL killed DONE");
         close_stage(state);
         open_stage(state);
     }
