@@ -149,6 +149,8 @@ void term_missed(struct election *e, leasehold_time now, bool watched, struct el
 void term_end(struct election *e, leasehold_time now, enum election_reason reason, struct election_update *update);
 /* Asks to resign or to close. */
 void term_leave(struct election *e, leasehold_time now, enum election_goal goal, struct election_update *update);
+/* The server answers again, and still has the record of our last term. Releases it if we do not want to lead now. */
+void term_release_unused(struct election *e, leasehold_time now, struct election_update *update);
 void term_work_stopped(struct election *e, leasehold_time now, uint64_t term, struct election_update *update);
 void term_work_paused(struct election *e, uint64_t term, struct election_update *update);
 void term_released(struct election *e, leasehold_time now, struct election_update *update);

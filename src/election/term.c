@@ -192,6 +192,21 @@ void term_leave(struct election *e, leasehold_time now, enum election_goal goal,
     }
 }
 
+/* Without a release, the others would wait for the lease. A candidate that is held back has tried one, and tries again only if that wait
+ * has grown. An expired record keeps no candidate waiting, so the tries end with it. */
+void term_release_unused(struct election *e, leasehold_time now, struct election_update *update)
+{
+    bool is_held_back = e->leaving.hold_until_ns == LEASEHOLD_NEVER;
+    bool is_unused = e->settings.work_is_loading || (is_held_back && e->settings.grown_lease_ns > 0);
+    if (e->state != ELECTION_CANDIDATE || !e->writes.ours || !is_unused || time_reached_by_all(now, e->observed.wait_until))
+        return;
+
+    /* After an outage, a standby may find the release only by its next read. */
+    int64_t held_ns = is_held_back ? LEASEHOLD_NEVER : e->leaving.hold_until_ns - now.boot_ns;
+    e->leaving.hold_off_ns = time_max(held_ns, election_settings_longest_retry_ns(&e->settings));
+    term_leave(e, now, ELECTION_TO_RESIGN, update);
+}
+
 void term_work_stopped(struct election *e, leasehold_time now, uint64_t term, struct election_update *update)
 {
     if (term != e->term.number || !election_has_work(e))

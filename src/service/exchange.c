@@ -132,14 +132,14 @@ static int64_t limit_of(const struct lock *lock, const struct election *e, lease
 {
     const struct election_settings *s = election_settings(e);
     if (lock->has_slow_line) /* another try would take as long */
-        return s->lease_duration_ns;
+        return election_settings_usual_lease_ns(s);
 
     int64_t limit_ns = election_request_limit(e, now);
     if (election_state(e) != ELECTION_CANDIDATE)
         return limit_ns;
 
     int64_t grown_ns = time_max(limit_ns << lock->timeouts / 2, 2 * election_round_trip_ns(e));
-    return time_min(grown_ns, election_settings_slow_lease_ns(s) / 4 * 3);
+    return time_min(grown_ns, (election_settings_slow_lease_ns(s) - s->grown_lease_ns) / 4 * 3);
 }
 
 /* Sets the time limits of a request for this object (safety rule "time limits"). All groups of the object count, also those that take no
@@ -151,8 +151,8 @@ static void set_limits(const struct lock *lock, leasehold_time now, struct trans
         const struct election *e = &g->election;
         bool renews = !lock->has_slow_line && (election_state(e) == ELECTION_LEADER || election_state(e) == ELECTION_FINISHING);
         request->limit_ns = time_min(request->limit_ns, limit_of(lock, e, now));
-        request->useful_ns =
-            time_min(request->useful_ns, renews ? election_stop_at(e).boot_ns - now.boot_ns : election_settings(e)->lease_duration_ns);
+        int64_t useful_ns = renews ? election_stop_at(e).boot_ns - now.boot_ns : election_settings_usual_lease_ns(election_settings(e));
+        request->useful_ns = time_min(request->useful_ns, useful_ns);
     }
 }
 

@@ -1,6 +1,7 @@
 """`resign` and `transfer`: the leader hands over when an operator asks, to whom it was asked to, and to nobody else."""
 import json
 import subprocess
+import time
 
 import pytest
 from e2e.cli_world import LEASEHOLD, LONG_FOR_CONFIGMAP, LONG_FOR_RESIGN, RARE_RENEWALS, World
@@ -99,6 +100,14 @@ class Resign(World):
         result = self.leasehold("resign", "g")
         self.assertEqual((result.returncode, result.stdout), (0, "only\n"))
         self.assertIn("waiting for the next leader, which is only again if there is no other candidate", result.stderr)
+
+    @pytest.mark.timed(long_lease=True)
+    def test_a_long_lease_does_not_prolong_a_transfer_to_nobody(self):
+        self.candidate("g", "a")
+        wait_for(lambda: self.leader("lease", "g"), "a leader")
+        began = time.monotonic()
+        self.assertIn("has answered to the name nobody", self.leasehold("transfer", "g", "--to", "nobody").stderr)
+        self.assertLess(time.monotonic() - began, 25)
 
     @pytest.mark.timed
     def test_a_transfer_to_nobody_leaves_the_leader_alone(self):

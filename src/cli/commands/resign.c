@@ -32,6 +32,7 @@ enum { TERM_IS_OVER = -1 }; /* not an exit code: another term has begun, so star
 #define FREE_NS (500 * NS_PER_MS)
 #define QUIET_NS (10 * NS_PER_S) /* a shorter wait for a leader's work needs no explanation */
 #define OFFER_MIN_NS (5 * NS_PER_S)
+#define OFFER_USUAL_NS (15 * NS_PER_S) /* without --timeout; a lease that has grown with the time to stop delays no answer */
 #define WITHDRAW_NS (2 * NS_PER_S)
 
 #define TIMEOUT_HELP "how long to wait for the handover; without this option, also for as long as the leader is stopping [60s]"
@@ -300,6 +301,8 @@ static int await_answer(const struct client *c, struct session *s, const leaseho
 {
     int64_t begin_ns = now_ns();
     int64_t wait_ns = time_min(longest_answer_ns(c), (c->until_ns - begin_ns) / 2); /* the handover needs the other half */
+    if (!c->has_timeout)
+        wait_ns = time_min(wait_ns, OFFER_USUAL_NS);
     int64_t until_ns = begin_ns + wait_ns;
 
     for (int64_t pause_ns = SOON_NS;; pause_ns = pause_ns < POLL_NS ? 2 * pause_ns : POLL_NS) {

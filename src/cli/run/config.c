@@ -243,7 +243,7 @@ static int64_t startup_ns(const struct run_config *c, bool has_started)
     bool awaits_startup_probe = !has_started && c->vitals[VITAL_STARTUP].action != VITAL_NONE;
     /* The numbers of a readiness probe are not meant as a limit for the start, nor is the short lease of fast failover. */
     if (c->vitals[VITAL_READINESS].action != VITAL_NONE && !awaits_startup_probe)
-        ns = time_max(ns, 2 * election_settings_slow_lease_ns(&c->election));
+        ns = time_max(ns, 2 * (election_settings_slow_lease_ns(&c->election) - c->election.grown_lease_ns));
     if (c->check)
         ns = time_max(ns, time_min(c->health.interval_ns, VITALS_START_MAX_NS / CHECK_FAILURES_MAX) * (c->health.failures_max + 1));
     return ns + c->half_deadline_ns + c->supervisor.cleanup_timeout_ns;
@@ -256,7 +256,7 @@ static bool read_revision(struct run_config *c, const struct arguments *a, char 
     *s = (struct rollout_settings){ .startup_ns = startup_ns(c, false),
                                     .after_startup_ns = startup_ns(c, true),
                                     .healthy_after_ns = HEALTHY_AFTER_NS,
-                                    .lease_ns = c->election.lease_duration_ns,
+                                    .lease_ns = election_settings_usual_lease_ns(&c->election),
                                     .renew_interval_ns = c->election.renew_interval_ns };
     if (revision && !revisions_name_is_good(revision))
         return flags_error(message,

@@ -79,7 +79,7 @@ void heirs_log(struct heirs *h)
     }
     if (!heir[0] && h->alone_ns == 0)
         h->alone_ns = now_ns;
-    if (h->alone_ns == 0 || now_ns - h->alone_ns < election_settings(e)->lease_duration_ns)
+    if (h->alone_ns == 0 || now_ns - h->alone_ns < election_settings_usual_lease_ns(election_settings(e)))
         return;
     h->alone_ns = LEASEHOLD_NEVER;
     service_log(h->group->service, LEASEHOLD_LOG_WARNING,
@@ -103,7 +103,7 @@ void heirs_log_spread(struct heirs *h)
 
     if (h->one_machine_ns == 0)
         h->one_machine_ns = now_ns;
-    if (now_ns - h->one_machine_ns < ONE_MACHINE_QUIET_LEASES * election_settings(&g->election)->lease_duration_ns)
+    if (now_ns - h->one_machine_ns < ONE_MACHINE_QUIET_LEASES * election_settings_usual_lease_ns(election_settings(&g->election)))
         return;
 
     h->one_machine_ns = LEASEHOLD_NEVER;

@@ -13,7 +13,7 @@
 void long_wait_command(const struct long_wait_lock *lock, char ret[MESSAGE_MAX])
 {
     char lease[SETTING_DURATION_MAX] = "";
-    if (!lock->record->mark.present)
+    if (!lock->record->mark.present && lock->lease_ns)
         setting_duration_text(lock->lease_ns, lease);
 
     ret[0] = '\0';
@@ -111,6 +111,20 @@ static bool is_long(const leasehold_group *g, int64_t wait_ns)
     return is_own || (seen_ns && wait_ns >= seen_ns);
 }
 
+/* Every first start has this wait, so only a lease that has grown needs an explanation. */
+static void log_wait_on_empty_lease(leasehold_group *g, int64_t wait_ns)
+{
+    const struct election_settings *s = election_settings(&g->election);
+    char wait[SETTING_DURATION_MAX];
+    if (!s->outlive_ns || !s->grown_lease_ns || wait_ns < s->lease_duration_ns || !declared_is_blank(election_record(&g->election)))
+        return;
+
+    setting_duration_text(wait_ns, wait);
+    service_log(g->service, LEASEHOLD_LOG_WARNING,
+                "%s: the Lease is empty: waiting for %s, since a former leader may still be stopping; a lower stop-timeout shortens this",
+                g->name, wait);
+}
+
 /* This looks at the result of the election's rules, so it needs no list of the reasons for a long wait. */
 static void long_wait_step(leasehold_group *g, const struct election_update *u, int64_t now_ns)
 {
@@ -130,6 +144,8 @@ static void long_wait_step(leasehold_group *g, const struct election_update *u, 
         bool waits_long = end_ns == w->end_ns ? w->due_ns != 0 : is_long(g, end_ns - now_ns);
         int64_t failover_ns = time_sum(short_lease_ns(g), short_lease_ns(g) / 3); /* a living heir has taken over by then */
         set_due(g, waits_long ? time_sum(now_ns, failover_ns) : 0);
+        if (!waits_long)
+            log_wait_on_empty_lease(g, end_ns - now_ns);
         w->end_ns = end_ns;
         w->renew_us = r->renew_us;
         w->has_holder = record_has_marked_holder(r);

@@ -14,7 +14,7 @@
 struct long_wait_lock {
     const char *group, *namespace_, *name;
     const struct record *record;
-    int64_t lease_ns;                /* the short lease, for a record without a mark */
+    int64_t lease_ns;                /* the short lease, for a record without a mark; 0: not known */
     const leasehold_options *server; /* the command gets their kubeconfig, context and server; NULL: none */
 };
 

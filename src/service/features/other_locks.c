@@ -58,7 +58,7 @@ static bool is_observer(const leasehold_group *g)
 
 static int64_t interval_of(const leasehold_group *g)
 {
-    return election_settings(&g->election)->lease_duration_ns / READS_IN_A_LEASE;
+    return election_settings_usual_lease_ns(election_settings(&g->election)) / READS_IN_A_LEASE;
 }
 
 /* ---- what follows from the other locks ---- */

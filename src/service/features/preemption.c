@@ -12,7 +12,7 @@
 #include "wire/tries.h"
 
 enum {
-    /* A candidate must have been ready for this many lease durations, by default for 30 s. */
+    /* A candidate must have been ready for this many usual leases, by default for 30 s. */
     READY_LEASES = 2,
     /* If a candidate takes over and its term ends within this many times that duration, its worker may be unable to run there. So the next
      * takeover waits as much longer: 4 minutes, and then 32. */
@@ -33,7 +33,7 @@ struct preemption {
 /* Returns how long a candidate must have been ready, after so many takeovers that ended soon. */
 static int64_t ready_ns(const leasehold_group *g, int tries)
 {
-    int64_t ns = READY_LEASES * election_settings(&g->election)->lease_duration_ns;
+    int64_t ns = READY_LEASES * election_settings_usual_lease_ns(election_settings(&g->election));
     for (int i = 0; i < tries && i < TRIES_MAX; i++)
         ns *= LONGER;
     return ns;

@@ -26,7 +26,7 @@ struct rollout_settings {
     int64_t startup_ns;       /* how long the worker may take to pass its probes */
     int64_t after_startup_ns; /* how long at most once it has passed its startup probe */
     int64_t healthy_after_ns; /* how long it must pass them */
-    int64_t lease_ns;
+    int64_t lease_ns;         /* election_settings_usual_lease_ns() */
     int64_t renew_interval_ns;
 };
 

@@ -166,6 +166,17 @@ static void a_camel_that_comes_later_stops_the_work(void **state)
     assert_int_equal(configmap_x->writes, writes);
 }
 
+/* Camel's lease does not grow with ours. */
+static void a_grown_lease_does_not_delay_that(void **state)
+{
+    (void)state;
+    begins(DEFAULTS "\nleasehold.lock=lease\nleasehold.lock-name=g\nleasehold.stop-timeout=280s", LEASEHOLD_CANDIDATE);
+    leads();
+    put(lease_xg, LABEL);
+    pass(5000);
+    does_not_lead();
+}
+
 static void a_standby_does_not_take_over_beside_camel(void **state)
 {
     (void)state;
@@ -302,6 +313,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(each_group_has_a_lease_of_its_own, prepares, ends),
         cmocka_unit_test_setup_teardown(nothing_is_written_until_camels_lease_is_deleted, prepares, ends),
         cmocka_unit_test_setup_teardown(a_camel_that_comes_later_stops_the_work, prepares, ends),
+        cmocka_unit_test_setup_teardown(a_grown_lease_does_not_delay_that, prepares, ends),
         cmocka_unit_test_setup_teardown(a_standby_does_not_take_over_beside_camel, prepares, ends),
         cmocka_unit_test_setup_teardown(camel_is_recognised_without_its_label, prepares, ends),
         cmocka_unit_test_setup_teardown(a_forbidden_lease_gets_one_warning, prepares, ends),

@@ -374,6 +374,27 @@ static void silence_is_noticed_before_the_lease_is_over(void **state)
     end();
 }
 
+static void a_grown_lease_lengthens_neither_the_silence_nor_a_pause(void **state)
+{
+    (void)state;
+    w = script_open("stop-timeout", "60s");
+    g = script_group(w, "g", LEASEHOLD_CANDIDATE);
+    int lease_s = (int)(election_settings(&g->election)->lease_duration_ns / NS_PER_S);
+    struct call *get = script_take(w, "GET", "/g");
+    watch = script_take_watch(w, "watch=");
+    script_stream_open(w, watch);
+    script_answer(w, get, 200, script_lease("b", 5, lease_s));
+    script_advance(w, 10001);
+    assert_true(lease_s > 60 && watch->cancelled);
+
+    script_stream_open(w, script_take_watch(w, "watch="));
+    script_answer(w, script_take(w, "GET", "/g"), 429,
+                  "{\"kind\":\"Status\",\"apiVersion\":\"v1\",\"code\":429,\"details\":{\"retryAfterSeconds\":3600}}");
+    script_advance(w, 15000 / 4 + 1);
+    script_take(w, "GET", "/g");
+    end();
+}
+
 /* Returns a Lease in version 5, valid until the next call. */
 static const char *lease_with(const char *annotations, const char *spec)
 {
@@ -687,6 +708,7 @@ int main(void)
         cmocka_unit_test(pauses_grow_while_it_cannot_be_opened),
         cmocka_unit_test(a_forbidden_watch_leaves_polling),
         cmocka_unit_test(silence_is_noticed_before_the_lease_is_over),
+        cmocka_unit_test(a_grown_lease_lengthens_neither_the_silence_nor_a_pause),
         cmocka_unit_test(silence_is_noticed_whatever_the_lock_is_like),
         cmocka_unit_test(silence_is_noticed_sooner_once_a_read_finds_no_lock),
         cmocka_unit_test(a_refused_leader_keeps_its_watch_and_sees_the_next_one),
