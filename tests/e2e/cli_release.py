@@ -234,6 +234,19 @@ class Release(Workers):
         wait_for(lambda: re.search(RELEASED, self.said()), "the line about the release")
         self.assertEqual(len(self.said().splitlines()), 2, self.said())
 
+    @pytest.mark.timed(long_lease=True)
+    def test_it_outlives_an_outage_of_more_than_15_seconds(self) -> None:
+        """It has not read the record, so it does not know how far the lease has grown."""
+        self.use_default_times()
+        self.keep(DECLARED)
+        first = self.leads("a")
+        self.stand("b")
+        self.fault(action="refuse", code=503, user_agent="releaser")
+        self.die(first)
+        time.sleep(17)
+        self.request("DELETE", "/leasehold/faults")
+        self.works("b")
+
     def test_a_restarted_candidate_finds_the_local_lock_free(self) -> None:
         self.keep(DECLARED)
         first = self.leads("a")
@@ -316,6 +329,16 @@ class Release(Workers):
     def test_a_declaration_waits_for_a_renewal(self) -> None:
         self.die(self.leads("a"))
         self.assertGreater(self.seconds_to_release("--holder-is-dead", "a"), 10, "a living holder had no time to renew")
+
+    def test_a_declaration_on_an_empty_lease_allows_for_a_grown_lease(self) -> None:
+        """Nothing in it says how long the heirs have promised. So `status` names no lease either."""
+        self.use_default_times()
+        self.put_lease("g", {}, {})
+        with open(self.folder / "release.log", "w") as log:
+            self.spawn(LEASEHOLD, "release", "g", "--holder-is-dead", "unknown", stderr=log)
+        wait_for(lambda: "is released in 1m51s" in self.said(), self.said)
+        hint = wait_for(lambda: re.search("leasehold release .*", self.leasehold("status", "g").stderr), "the hint of status", every_s=1)
+        self.assertNotIn("--lease-duration", hint[0])
 
     def test_a_declaration_waits_for_the_promises_of_the_heirs(self) -> None:
         """Their lease is 3 s. It follows a look of 1 s, a silent watch of 2 s, and 1 s until they learn of the request."""

@@ -302,7 +302,7 @@ def alerts(place: Place) -> None:
         old = place.names()
         place.kubectl("rollout", "restart", "deployment/reports")
         wait_for(lambda: not old & place.names(), "the old Pods to end", PATIENCE_S, 0.5)
-        # Until Prometheus has found the new leader, the minute of the alert is already running.
+        # Until Prometheus has found the new leader, the time of the alert is already running.
         prometheus.await_series(f'leader_election_master_status{{pod="{place.worker()}"}} == 1', 1)
         prometheus.await_series('ALERTS{alertname="LeaseholdNobodyLeads"}', 0)
         place.kubectl("delete", "rolebinding", "reports")

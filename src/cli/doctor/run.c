@@ -151,6 +151,13 @@ void doctor_run_advise(const struct doctor_run *run, const struct doctor_latency
         if (a.options->values[defaults[i]].text && leasehold_options_set(a.options, settings_table[defaults[i]].name, NULL) == 0)
             append_item(removed, sizeof removed, settings_table[defaults[i]].name);
 
+    /* A chosen lease does not grow, so the worker would lose its time to stop. */
+    char stop[SETTING_DURATION_MAX] = "";
+    if (run->config.election.grown_lease_ns && !a.options->values[SETTING_STOP_TIMEOUT].text) {
+        setting_duration_text(time_min(run->config.supervisor.drain_timeout_ns, run->config.election.stop_timeout_ns), stop);
+        leasehold_options_set(a.options, settings_table[SETTING_STOP_TIMEOUT].name, stop);
+    }
+
     struct latency_goal goal = { .arguments = &a, .latency = l };
     struct lease_search search = {
         .least_s = run->config.election.lease_duration_ns / NS_PER_S, .steps = LEASE_STEPS_GROWING, .is_enough = fits_latency, .user = &goal
@@ -159,6 +166,8 @@ void doctor_run_advise(const struct doctor_run *run, const struct doctor_latency
     if (advice.seconds > 0) {
         snprintf(ret, DOCTOR_TEXT_MAX, "%s%sset lease-duration to %ds", advice.condition ? advice.condition : "",
                  advice.condition ? ", " : "", advice.seconds);
+        if (stop[0])
+            append_text(ret, DOCTOR_TEXT_MAX, " and stop-timeout to %s", stop);
         if (removed[0])
             append_text(ret, DOCTOR_TEXT_MAX, ", and leave out %s", removed);
     }

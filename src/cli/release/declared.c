@@ -97,7 +97,7 @@ int release_judge_declared(struct release *r, const char *group, const char *pat
         return EXIT_NOT_PROVEN;
     }
 
-    struct record held = declared_record(found, options_number(r->a->options, SETTING_LEASE_DURATION) / NS_PER_MS);
+    struct record held = declared_record(found, release_assumed_lease_ns(r) / NS_PER_MS);
     if (!has_begun) {
         r->declared = *found;
         return begin_declared(r, group, &held, has_heirs);

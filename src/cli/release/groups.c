@@ -103,7 +103,7 @@ int release_all(struct release *r)
     char message[MESSAGE_MAX];
     r->until_ns = r->signalled ? now_ns() + LAST_NS : 0;
     r->has_complained = r->has_news = false;
-    release_expect_end(r, options_number(r->a->options, SETTING_LEASE_DURATION));
+    release_expect_end(r, release_assumed_lease_ns(r));
     int result = r->a->values[FLAG_HOLDER_IS_DEAD] ? EXIT_OK : release_await_children(r);
     if (result != EXIT_OK)
         return result;

@@ -45,6 +45,9 @@ struct release {
 
 /* ---- wait.c ---- */
 
+/* Returns the candidates' lease, as far as it is known without their record. */
+int64_t release_assumed_lease_ns(const struct release *r);
+
 /* Notes how long the lease lasts. */
 void release_expect_end(struct release *r, int64_t lease_ns);
 

@@ -5,6 +5,7 @@
 
 #include "cli/output/log.h"
 #include "cli/release/internal.h"
+#include "settings/stop_time.h"
 
 /* After a signal, a release under way gets only a little more time. */
 static void read_signal(struct release *r)
@@ -15,6 +16,19 @@ static void read_signal(struct release *r)
         return;
     r->signalled = true;
     r->until_ns = time_min(r->until_ns, last_ns);
+}
+
+/* The default lease grows with the worker's time to stop, which this command does not know. Nothing waits for a releaser that keeps
+ * running, so it allows for the longest one. */
+int64_t release_assumed_lease_ns(const struct release *r)
+{
+    const leasehold_options *o = r->a->options;
+    int64_t lease_ns = options_number(o, SETTING_LEASE_DURATION);
+    if (o->values[SETTING_LEASE_DURATION].text || r->dialect->shared)
+        return lease_ns;
+
+    int64_t unknown_ns = options_number(o, SETTING_FOREIGN_LEASE);
+    return r->a->values[FLAG_KEEP_RUNNING] ? STOP_TIME_RESERVE_MAX_S * NS_PER_S + unknown_ns : time_max(lease_ns, unknown_ns);
 }
 
 void release_expect_end(struct release *r, int64_t lease_ns)

@@ -14,6 +14,16 @@ tests:
   - {alertname: LeaseholdNobodyLeads, eval_time: 15m}
   - {alertname: LeaseholdTwoLeaders, eval_time: 5m30s}
 
+- name: the leader's node is lost just before a scrape, and the next scrape just misses the failover of 42 s
+  interval: 15s
+  input_series:
+  - {series: 'leader_election_master_status{namespace="a", name="g", pod="1"}', values: "1x20 stale"}
+  - {series: 'leasehold_leader_known{namespace="a", name="g", pod="1"}', values: "1x20 stale"}
+  - {series: 'leader_election_master_status{namespace="a", name="g", pod="2"}', values: "0x25 1x20"}
+  - {series: 'leasehold_leader_known{namespace="a", name="g", pod="2"}', values: "1x46"}
+  alert_rule_test:
+  - {alertname: LeaseholdNobodyLeads, eval_time: 6m15s}
+
 - name: candidates are there, and none leads
   interval: 15s
   input_series:
@@ -31,7 +41,7 @@ tests:
     - exp_labels: {severity: critical, namespace: a, name: g}
       exp_annotations:
         summary: Nobody leads a/g
-        description: No candidate of a/g that is scraped has led for a minute, or none is left. `leasehold status -n a g` says who holds the lock.
+        description: No candidate of a/g that is scraped has led for 90 seconds, or none is left. `leasehold status -n a g` says who holds the lock.
 
 - name: every candidate is gone
   interval: 15s
@@ -49,7 +59,7 @@ tests:
     - exp_labels: {severity: critical, namespace: a, name: g}
       exp_annotations:
         summary: Nobody leads a/g
-        description: No candidate of a/g that is scraped has led for a minute, or none is left. `leasehold status -n a g` says who holds the lock.
+        description: No candidate of a/g that is scraped has led for 90 seconds, or none is left. `leasehold status -n a g` says who holds the lock.
   - {alertname: LeaseholdNobodyLeads, eval_time: 6h10m}
 
 - name: two lead one group, and the leader of another one is seen twice for a moment
@@ -96,7 +106,7 @@ tests:
     - exp_labels: {severity: critical, name: g}
       exp_annotations:
         summary: Nobody leads g
-        description: No candidate of g that is scraped has led for a minute, or none is left. `leasehold status g` says who holds the lock.
+        description: No candidate of g that is scraped has led for 90 seconds, or none is left. `leasehold status g` says who holds the lock.
 
 - name: renewals come late in one of two namespaces
   interval: 15s

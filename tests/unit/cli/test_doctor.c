@@ -414,6 +414,27 @@ static struct doctor_lock held_lock(void)
     return l;
 }
 
+static void a_grown_lease_is_no_reason_for_a_warning(void **state)
+{
+    struct doctor_report r = { .count = 0 };
+    struct doctor_lock l = held_lock();
+    char advice[DOCTOR_TEXT_MAX];
+    (void)state;
+    assert_true(advice_for("--drain-timeout 280s", 10, advice));
+    assert_string_equal(advice, "");
+
+    l.lease_ns = 37 * SECOND_NS;
+    l.least_default_ns = 15 * SECOND_NS;
+    doctor_judge_lock(&l, &r);
+    found(&r, DOCTOR_OK, "the leader has lease-duration 15s", "");
+    l.facts.record.duration_ms = 42000;
+    doctor_judge_lock(&l, &r);
+    found(&r, DOCTOR_OK, "the leader has lease-duration 42s", "");
+    l.facts.record.duration_ms = 14000;
+    doctor_judge_lock(&l, &r);
+    found(&r, DOCTOR_WARN, "the leader has lease-duration 14s", "in its Pod");
+}
+
 static void a_lock_whose_holder_has_heirs(void **state)
 {
     struct doctor_report r = { .count = 0 };
@@ -575,6 +596,7 @@ int main(void)
         cmocka_unit_test(latency),
         cmocka_unit_test(the_lock),
         cmocka_unit_test(a_lock_whose_holder_has_heirs),
+        cmocka_unit_test(a_grown_lease_is_no_reason_for_a_warning),
         cmocka_unit_test(the_machine),
         cmocka_unit_test(limits_of_a_report),
         cmocka_unit_test(advised_settings_are_accepted_and_end_the_warnings),
