@@ -14,7 +14,7 @@ static const char usage[] = "usage: leasehold-model [--candidates N] [--horizon 
                             "resign,delete,shorten,lengthen,clear,restore,deploy,cut,name,withdraw,note]\n"
                             "                       [--same-identity] [--mixed] [--slow] "
                             "[--outlive] [--plain] [--evidence] [--cut-off] [--lengthen] [--local-lock] [--skew] [--jitter] [--authors] "
-                            "[--distinct] [--states-max N] [--states-min N]\n"
+                            "[--grown] [--loading] [--distinct] [--states-max N] [--states-min N]\n"
                             "A tick is half a second. A kind of fault in the menu may happen --faults times, all kinds together as often;\n"
                             "with a 1 after its name, as in cut1, it may happen once;\n"
                             "--mixed: the last one's lease is twice as long as the others';\n"
@@ -23,6 +23,8 @@ static const char usage[] = "usage: leasehold-model [--candidates N] [--horizon 
                             "--evidence: with --outlive, a withdrawn seat or term shortens the wait;\n"
                             "--cut-off: with --outlive, the first leader has one heir, and stays cut off;\n"
                             "--lengthen: with --outlive, the server was slow, so terms begin with a lease that is 2 s longer;\n"
+                            "--grown: the lease has grown by 2 s, so that the work has longer to stop;\n"
+                            "--loading: the program of each candidate is still loading, as with --warm;\n"
                             "--authors: the server says who wrote the record, as metadata.managedFields does;\n"
                             "--distinct: two states are two also where only the names of alike candidates have changed places;\n"
                             "exit code 0: nothing broken; 1: something is, with the moves that lead there; 2: bad usage or no memory;\n"
@@ -32,7 +34,7 @@ static const char usage[] = "usage: leasehold-model [--candidates N] [--horizon 
 struct run {
     struct model_settings set;
     uint64_t states_min;
-    bool jitter, authors;
+    bool jitter, authors, grown, loading;
     const char *menu;
 };
 
@@ -55,6 +57,13 @@ static struct election_settings small_settings(bool skew, bool jitter)
     };
     election_settings_complete(&s);
     return s;
+}
+
+static void grow(struct election_settings *s)
+{
+    s->grown_lease_ns = 2 * NS_PER_S;
+    s->judged_lease_ns = s->lease_duration_ns += s->grown_lease_ns;
+    s->stop_timeout_ns = election_settings_kill_ns(s) - s->renew_deadline_ns;
 }
 
 static bool take_menu(struct run *run)
@@ -134,6 +143,10 @@ static bool take(int argc, char **argv, struct run *run)
             run->set.cut_off = true;
         } else if (strcmp(argv[i], "--lengthen") == 0) {
             run->set.lengthen = true;
+        } else if (strcmp(argv[i], "--grown") == 0) {
+            run->grown = true;
+        } else if (strcmp(argv[i], "--loading") == 0) {
+            run->loading = true;
         } else if (strcmp(argv[i], "--slow") == 0) {
             run->set.slow = true;
         } else if (strcmp(argv[i], "--skew") == 0) {
@@ -148,6 +161,9 @@ static bool take(int argc, char **argv, struct run *run)
     run->set.faults = (uint32_t)faults;
     run->set.states_max = states_max;
     run->set.election = small_settings(run->set.skew, run->jitter);
+    if (run->grown)
+        grow(&run->set.election);
+    run->set.election.work_is_loading = run->loading;
     if (run->set.outlive)
         run->set.election.outlive_ns = 2 * run->set.election.lease_duration_ns;
     if (run->set.lengthen)

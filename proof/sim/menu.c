@@ -15,7 +15,7 @@ static const char *const names[MENU_ITEMS] = {
     [MENU_EDIT] = "edit",           [MENU_LABEL] = "label",   [MENU_CLOCK] = "clock",     [MENU_RESIGN] = "resign",
     [MENU_WORK] = "work",           [MENU_MIXED] = "mixed",   [MENU_FOREIGN] = "foreign", [MENU_NEIGHBOUR] = "neighbour",
     [MENU_CAMEL] = "camel",         [MENU_DRIFT] = "drift",   [MENU_RESTORE] = "restore", [MENU_PAUSE] = "pause",
-    [MENU_DEPLOY] = "deploy",       [MENU_LAG] = "lag",
+    [MENU_DEPLOY] = "deploy",       [MENU_LAG] = "lag",       [MENU_GROWN] = "grown",
 };
 
 const char *menu_item_name(enum menu_item item)
@@ -72,7 +72,7 @@ int menu_parse(struct menu *m, const char *text)
         int item = find(name, name_size);
         if (name_size == 3 && memcmp(name, "all", 3) == 0) {
             for (int i = 0; i < MENU_ITEMS; i++)
-                m->has[i] = has && i != MENU_LAG;
+                m->has[i] = has && i < MENU_LAG;
         } else if (item < 0) {
             return -1;
         } else {
@@ -136,6 +136,24 @@ struct election_settings menu_settings(struct prng *random, bool shared)
         return s;
     election_settings_complete(&s);
     s.work_is_killed = sets[i].stop_ms == 0; /* as in `leasehold run` */
+    BUG_UNLESS(election_settings_check(&s, NULL) == 0);
+    return s;
+}
+
+struct election_settings menu_grown_settings(struct prng *random)
+{
+    static const int64_t grown_s[] = { 22, 27, 58 }; /* for 25, 30 and 60 s to stop */
+    struct election_settings s = election_settings_default();
+    s.foreign_lease_ns = INT64_C(25000000000);
+    s.renew_interval_ns = s.retry_period_ns;
+    s.work_is_killed = true;
+    election_settings_complete(&s);
+
+    int64_t term_ns = election_settings_term_ns(&s);
+    s.grown_lease_ns = grown_s[prng_index(random, sizeof grown_s / sizeof *grown_s)] * NS_PER_S;
+    s.judged_lease_ns = s.lease_duration_ns += s.grown_lease_ns;
+    s.stop_timeout_ns = election_settings_kill_ns(&s) - term_ns;
+    s.work_is_loading = prng_chance(random, 500000);
     BUG_UNLESS(election_settings_check(&s, NULL) == 0);
     return s;
 }

@@ -38,7 +38,8 @@ enum menu_item {
     MENU_PAUSE,  /* every second process freezes its work when the lease could not be renewed, see MENU_PAUSE in work.c */
     MENU_DEPLOY, /* a deployment tool creates, replaces or restores the lock, see deploy() in fault.c */
     /* Not a part of "all", so that a seed without it keeps its history. */
-    MENU_LAG, /* for a while all writes are applied late, or all requests are slow while the watches are silent */
+    MENU_LAG,   /* for a while all writes are applied late, or all requests are slow while the watches are silent */
+    MENU_GROWN, /* not for whole services: the default lease of `run` or `inject`, and programs that load; see menu_grown_settings() */
     MENU_ITEMS
 };
 
@@ -89,6 +90,8 @@ const char *menu_policy_name(enum menu_policy policy);
 /* Draws settings that pass the check: one of a few usual sets, or sometimes unusual ones, with a lease of up to a day. shared: for an
  * object that has other groups in it. */
 struct election_settings menu_settings(struct prng *random, bool shared);
+/* Draws the settings of `run` whose lease has grown with the time to stop. In half of them the program is always loading. */
+struct election_settings menu_grown_settings(struct prng *random);
 /* Draws an unusual lease duration, renew deadline and retry period. The other settings of `s` are left to be completed. The result may
  * break a rule between settings, so the caller must check it and draw again. */
 void menu_odd_durations(struct prng *random, bool shared, struct election_settings *s);

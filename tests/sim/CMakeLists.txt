@@ -30,6 +30,8 @@ add_test(NAME sim/swarm_rollouts COMMAND leasehold-sim --seed 90000 --runs ${run
 add_test(NAME sim/swarm_service_rollouts COMMAND leasehold-sim --seed 90000 --runs ${runs_service} --depth service --span 60 --rollouts)
 add_test(NAME sim/swarm_lag COMMAND leasehold-sim --seed 100000 --runs ${runs} --depth core --authors --menu all,lag)
 add_test(NAME sim/swarm_rollouts_lag COMMAND leasehold-sim --seed 110000 --runs ${runs} --depth core --rollouts --menu all,lag)
+add_test(NAME sim/swarm_grown COMMAND leasehold-sim --seed 130000 --runs ${runs} --depth core --authors --menu all,grown)
+add_test(NAME sim/swarm_grown_outlive COMMAND leasehold-sim --seed 140000 --runs ${runs} --depth core --outlive --menu all,grown)
 add_test(NAME sim/swarm_service_lag COMMAND leasehold-sim --seed 120000 --runs ${runs_service} --depth service --span 60 --rollouts --menu all,lag)
 # The only heir is killed, and the leader exits while its release hangs.
 add_test(NAME sim/swarm_failed_release COMMAND leasehold-sim --seed 2018948 --runs 1 --depth bytes --span 60 --rollouts)
