@@ -51,8 +51,6 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.namespace
-        - name: LEASEHOLD_LEASE_DURATION
-          value: 15s
         ports:
         - name: http
           containerPort: 8080

@@ -101,7 +101,6 @@ spec:
         command: ["leasehold", "run", "reports"]
         args:
         - --namespace=$(POD_NAMESPACE)
-        - --lease-duration=15s
         - --retry-period=2s
         - --drain-timeout=25s
         # The worker shares the Pod's ports. If it listens on 8080, choose another port here and below.

@@ -56,9 +56,9 @@ bool stop_time_warning(const leasehold_options *o, const struct election_setting
 
     const char *remedy = "a longer --stop-timeout gives it more, and lengthens the failover";
     if (o->values[SETTING_LEASE_DURATION].text)
-        remedy = "leave out --lease-duration to give it more, or set --stop-timeout to accept this";
+        remedy = "leave out --lease-duration to give it more, or choose its time with --stop-timeout";
     else if (s->lease_duration_ns + NS_PER_S > longest_lease_ns(o))
-        remedy = "raise --outlive, which limits the lease, or set --stop-timeout to accept this";
+        remedy = "raise --outlive, which limits the lease, or choose its time with --stop-timeout";
 
     setting_duration_text(left_ns(s) < TENTH ? left_ns(s) / NS_PER_MS * NS_PER_MS : left_ns(s) / TENTH * TENTH, left);
     setting_duration_text(o->traits.drain_ns, drain);

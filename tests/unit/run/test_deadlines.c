@@ -65,9 +65,19 @@ static void expect_rows_of_library(const char *candidate, bool work_is_elsewhere
     }
 }
 
+static void expect_row_of_default(const char *candidate, const char *words)
+{
+    struct command_line line;
+    assert_true(command_line_read(&line, words));
+    expect_row(candidate, &line.config.election);
+    command_line_free(&line);
+}
+
 static void run_has_the_times_of_the_manual(void **state)
 {
     (void)state;
+    expect_row_of_default("`run`, by default", "g");
+    expect_row_of_default("`inject`, by default", "g --drain-timeout 30s");
     expect_rows_of_run("`run`", "");
     expect_rows_of_run("`run --on-outage=pause`", "--on-outage pause");
 }
