@@ -149,7 +149,7 @@ class Leasehold(Side):
 
     def start(self, name: str) -> Shop:
         flags = "--kubeconfig", self.server.kubeconfig(), "--namespace", NAMESPACE, "--identity", name, *camel_shop.shipped_options()
-        return Shop(name, self.folder, [self.build / "leasehold", "run", "shop", *flags, "--"], camel_shop.plain())
+        return Shop(name, self.folder, [self.build / "leasehold", "run", "shop", *flags, "--stop-timeout=4s", "--"], camel_shop.plain())
 
     def is_prepared(self, shop: Shop) -> bool:
         return bool(shop.is_prepared())

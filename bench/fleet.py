@@ -111,8 +111,9 @@ def times_of(stand):
 
 def ours(program, *more):
     def command(stand):
+        lease_of_peers = () if times_of(stand) else ("--stop-timeout=4s",)  # the default lease would grow beyond 15 s
         return [program, "run", stand.lock, "--kubeconfig", stand.kubeconfig, "-n", NAMESPACE, "--lock", "lease", "--identity", stand.identity,
-                *times_of(stand), *more,
+                *times_of(stand), *lease_of_peers, *more,
                 "--", *((stand.stamper, stand.stamps) if stand.stamps else ("sleep", "infinity"))]
     return command
 
@@ -157,6 +158,9 @@ class OursFast(OursOutliving):
 
     kind = "leasehold-fast"
     options = ("--lease-duration", "5s", "--outlive", "1m")
+
+    def command(self, stand):
+        return [word for word in super().command(stand) if word != "--stop-timeout=4s"]
 
 
 def loading(program, *more):

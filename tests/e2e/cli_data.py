@@ -87,6 +87,23 @@ class Variable(Workers):
         self.assertNotIn(VARIABLE, done.stderr)
 
 
+class DefaultLease(Workers):
+    def test_it_grows_with_the_time_to_stop(self):
+        self.use_default_times()
+        for group, (options, seconds) in enumerate((([], 37), (["--drain-timeout=30s"], 42), (["--stop-timeout=4s"], 15))):
+            done = self.leasehold("run", f"g{group}", *options, "--", LEASEHOLD, "status", f"g{group}", "-o", "json")
+            self.assertEqual(json.loads(done.stdout)["lease_duration_s"], seconds)
+
+    @pytest.mark.timed
+    def test_an_outage_gives_more_than_four_seconds(self):
+        self.times = ("--renew-deadline=2s", "--retry-period=500ms")
+        self.run_worker("a", "sh", "-c", "trap 'sleep 5; : >saved; exit' TERM; : >works; sleep 600 & wait", cwd=self.folder)
+        wait_for((self.folder / "works").exists, "the worker")
+        self.fault(action="refuse", code=503, resource="leases")
+        wait_for(lambda: any(event["event"] == "stopped_leading" for event in self.events("a")), "the end of the term")
+        self.assertTrue((self.folder / "saved").exists())
+
+
 @pytest.mark.timed
 @pytest.mark.skipif(not REDIS, reason="needs redis-tools")
 class Redis(Workers):
@@ -98,7 +115,7 @@ class Redis(Workers):
         return (self.folder / "redis.log").read_text().count("Redis is starting")
 
     def start_converted(self):
-        """With the default lease, which reserves 4 s to stop."""
+        """With the default lease."""
         done = subprocess.run([LEASEHOLD, "inject", IMAGE], input=json.dumps(WITH_DATA), env=self.environment, capture_output=True, text=True, check=True)
         self.environment |= fixed_variables(template_of(yaml.safe_load_all(done.stdout)))
         del self.environment["LEASEHOLD_IN_APPLICATION"]  # it would ignore the kubeconfig

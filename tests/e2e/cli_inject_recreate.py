@@ -116,7 +116,7 @@ def test_one_command_prints_both_steps(here):
     for replicas in (1, 3):
         objects, said = step(here, [WEB], *GOAL)
         assert mode_of(objects) == ("Recreate", replicas, True)
-        assert len(said) == 1
+        assert len(said) == 2, "the time of a failover, and the step"
         here.run(of_kind("Deployment", objects))
 
 

@@ -89,7 +89,7 @@ class Log(Workers):
 
     @pytest.mark.timed
     def test_an_outage_is_one_line_and_so_is_its_end(self) -> None:
-        _, log = self.start()
+        _, log = self.start("--drain-timeout=1s")
         self.said(log, "started the worker")
         os.kill(self.dev.pid, signal.SIGSTOP)
         self.addCleanup(os.kill, self.dev.pid, signal.SIGCONT)
@@ -183,7 +183,13 @@ class Log(Workers):
         self.assertRegex(first[0], r"^an API outage of up to 1\.2s does not stop the leader's work, whenever it begins; one of 2s always does$")
         self.assertRegex(first[1], r"usually within 4s \(.*\); after a planned stop, two requests after the end of the work$")
         self.assertRegex(first[2], r"^the API server gets 120 requests a minute with any number of replicas: ")
-        self.assertNotIn("API outage", self.run_to_end(script="exit 0")[1])
+        self.assertNotIn("API outage", self.run_to_end("--drain-timeout=1s", script="exit 0")[1])
+
+    def test_a_lease_that_cuts_the_time_to_stop_is_a_warning(self) -> None:
+        self.times = ["--lease-duration=15s"]
+        warning = "in an API outage the worker gets only 4s to stop, not its drain timeout of 25s; leave out --lease-duration"
+        self.assertIn(warning, self.run_to_end(script="exit 0")[1])
+        self.assertNotIn("API outage", self.run_to_end("--stop-timeout=4s", script="exit 0")[1])
 
     def test_every_line_is_an_object(self) -> None:
         code, log = self.run_to_end("-o", "json", "-vv", "--drain-timeout", "1s", script="exit 7")

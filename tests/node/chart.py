@@ -20,7 +20,7 @@ from support.overlap import most_at_once
 from support.process import wait_for
 
 HANG_S = 7
-LEASE_S = 15
+WATCH_S = 15  # longer than a term without a renewal
 GIVE_UP_S = 30  # Helm's timeout for a broken version; a good one needs less
 SIDES = {"plain": (3, False), "helm3": (3, True), "helm4": (4, True)}  # the version of Helm, and whether Leasehold wraps the application
 TABLE: dict[str, dict[tuple[int, bool], str]] = collections.defaultdict(dict)
@@ -236,12 +236,12 @@ def hang_server(node: Node) -> None:
         return lease["spec"].get("renewTime") if lease else None
 
     before, began = renewed(), now()
-    while renewed() == before and now() - began < LEASE_S:
+    while renewed() == before and now() - began < WATCH_S:
         time.sleep(0.05)
     node.freeze()
     time.sleep(HANG_S)
     node.thaw()
-    time.sleep(LEASE_S - HANG_S)
+    time.sleep(WATCH_S - HANG_S)
 
 
 def print_table() -> None:

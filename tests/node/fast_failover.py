@@ -7,7 +7,7 @@ from outlive import SOON_S, alone, heirs, lead
 from page import PATIENCE_S, Page
 from place import Object, Place, container_of, ensure, now, pod_of
 
-FAST_S = 10  # the default lease needs at least 13 s
+FAST_S = 10  # even a lease of 15 s needs at least 13 s
 ATTEMPTS = 3  # while a busy machine slows the server, a new leader uses the default lease
 
 

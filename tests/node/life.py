@@ -272,9 +272,7 @@ def owned_lease(place: Place) -> None:
     def change(one: Object) -> None:
         # The worker finishes until the story ends it. No renewal is due meanwhile, so the watch finds the Lease missing.
         endless_drain(one)
-        arguments = container_of(one)["args"]
-        arguments[arguments.index("--lease-duration=15s")] = "--lease-duration=1h"
-        option("--renew-interval=12m")(one)
+        option("--lease-duration=1h", "--renew-interval=12m")(one)
     first = start(place, "deployment.yaml", change=change)
     owner = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "reports", "uid": place.field("deployment/reports", "{.metadata.uid}")}
     place.kubectl("patch", "lease", "reports", "--type=merge", "-p", json.dumps({"metadata": {"ownerReferences": [owner]}}))

@@ -127,7 +127,7 @@ class Website(Release):
             self.client.ended.set()
 
     def usual_flags(self) -> list[str]:
-        return self.post_renderer(f"--replicas={self.replicas}", f"--container={NAME}") if self.wrapped else []
+        return self.post_renderer(f"--replicas={self.replicas}", f"--container={NAME}", "--stop-timeout=4s") if self.wrapped else []
 
     def await_version(self, version: str) -> None:
         """Waits until its Pods are available, all others have gone, and it answers."""

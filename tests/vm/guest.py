@@ -62,7 +62,8 @@ class Guest(Workers):
 
     def start_unit(self, command: str, *settings: str, unit: str = UNIT, more: str = "") -> None:
         """Starts a unit of deploy/ as candidate a. `more` is added to its section [Service]."""
-        variables = (f"COMMAND={command}", f"KUBECONFIG={self.kubeconfig}", "LEASEHOLD_IDENTITY=a", "LEASEHOLD_USER_AGENT=tested", *settings)
+        variables = (f"COMMAND={command}", f"KUBECONFIG={self.kubeconfig}", "LEASEHOLD_IDENTITY=a", "LEASEHOLD_USER_AGENT=tested",
+                     "LEASEHOLD_DRAIN_TIMEOUT=4s", *settings)
         for name, text in ((f"/etc/leasehold/{GROUP}.env", "\n".join(variables)), (f"/run/systemd/system/{unit}.d/test.conf", f"[Service]\n{more}")):
             path = pathlib.Path(name)
             path.parent.mkdir(parents=True)
@@ -95,7 +96,8 @@ class CpuLimit(Guest):
         pod = CGROUPS / self.id()
         pod.mkdir()
         script = f"echo ready; read go; exec {self.worker} --busy --ignore-term --children {processes - 1}"
-        leader = self.spawn(*AS_NOBODY, LEASEHOLD, "run", GROUP, "--user-agent", "tested", "--on-outage", on_outage, "--", "sh", "-c", script,
+        leader = self.spawn(*AS_NOBODY, LEASEHOLD, "run", GROUP, "--user-agent", "tested", "--on-outage", on_outage,
+                            "--stop-timeout=4s", "--", "sh", "-c", script,
                             stdin=subprocess.PIPE, stdout=subprocess.PIPE, preexec_fn=lambda: (pod / "cgroup.procs").write_text("0"))
         self.addCleanup((pod / "cgroup.kill").write_text, "1")
         leader.stdout.readline()

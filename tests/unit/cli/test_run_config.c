@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "cli/run/config.h"
+#include "settings/stop_time.h"
 
 static struct arguments a;
 static struct run_config c;
@@ -48,7 +49,7 @@ static void one_group_has_the_defaults(void **state)
     assert_string_equal(c.groups[0], "g");
     assert_string_equal(c.supervisor.argv[0], "work");
     assert_int_equal(c.supervisor.stop_signal, SIGTERM);
-    assert_int_equal(c.supervisor.stop_timeout_ns, c.election.stop_timeout_ns);
+    assert_int_equal(c.supervisor.stop_timeout_ns, 4 * NS_PER_S);
     assert_int_equal(c.half_deadline_ns, c.election.renew_deadline_ns / 2);
     assert_int_equal(c.options->traits.cleanup_ns, 0);
     assert_true(c.election.work_is_killed);
@@ -64,6 +65,58 @@ static void the_work_is_killed_in_time_for_the_cleanup(void **state)
     int64_t usual_ns = c.election.kill_margin_ns;
     assert_int_equal(read_words("g --cleanup=true --cleanup-timeout=2s"), 0);
     assert_int_equal(c.election.kill_margin_ns, usual_ns + 2 * NS_PER_S);
+}
+
+#define OUTLIVE(duration) " --outlive-key-file=/unused --outlive=" duration
+
+static void the_default_lease_grows_with_the_time_to_stop(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *words;
+        int lease_s, signal_ms; /* rounded down to tenths of a second */
+        const char *warning;    /* a part of it; NULL: none */
+    } rows[] = {
+        { "g", 37, 10200, NULL },
+        { "g --drain-timeout=30s", 42, 10200, NULL },
+        { "g --drain-timeout=4s", 15, 10200, NULL },
+        { "g --drain-timeout=1s", 15, 10200, NULL },
+        { "g --cleanup=true", 37, 8200, NULL },
+        /* --stop-timeout overrides the drain timeout. */
+        { "g --stop-timeout=4s", 15, 10200, NULL },
+        { "g --stop-timeout=500ms", 15, 13700, NULL },
+        { "g --stop-timeout=14s", 26, 10900, NULL },
+        { "g --stop-timeout=1s --lease-duration=5s", 5, 3400, NULL },
+        /* These keep their lease. */
+        { "g --once-every=1h", 15, 10200, NULL },
+        { "g --once-every=1h --stop-timeout=5s", 15, 9200, NULL },
+        { "g --on-outage=pause", 15, 13400, NULL },
+        { "g --on-outage=pause --stop-timeout=5s", 15, 13400, NULL },
+        { "g --lock=configmap", 20, 15000, NULL },
+        { "g --peer-lease=15s", 15, 10000, NULL },
+        { "g --peer-lease=15s --max-clock-skew=0s", 15, 10200, NULL },
+        /* The three limits. */
+        { "g --lease-duration=15s", 15, 10200, "only 4s to stop, not its drain timeout of 25s; leave out --lease-duration" },
+        { "g --lease-duration=60s", 60, 52000, "only 6.3s" },
+        { "g --lease-duration=150s", 150, 112000, NULL },
+        { "g" OUTLIVE("37s"), 37, 10200, NULL },
+        { "g" OUTLIVE("36s"), 36, 10200, "only 24.5s to stop, not its drain timeout of 25s; raise --outlive" },
+        { "g" OUTLIVE("15s"), 15, 10200, "raise --outlive" },
+        { "g --stop-timeout=12s" OUTLIVE("20s"), 20, 7100, NULL },
+        { "g --drain-timeout=280s", 297, 10200, NULL },
+        { "g --drain-timeout=281s", 297, 10200, "a longer --stop-timeout" },
+        { "g --drain-timeout=1h --stop-timeout=400s", 419, 10200, NULL },
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        char warning[MESSAGE_MAX] = "";
+        assert_int_equal(read_words(rows[i].words), 0);
+        int lease_s = (int)(c.election.lease_duration_ns / NS_PER_S);
+        int signal_ms = (int)(election_settings_term_ns(&c.election) / NS_PER_MS / 100 * 100);
+        bool warns = stop_time_warning(c.options, &c.election, warning);
+        bool has_warning = rows[i].warning ? strstr(warning, rows[i].warning) != NULL : !warns;
+        if (lease_s != rows[i].lease_s || signal_ms != rows[i].signal_ms || !has_warning)
+            fail_msg("%s: a lease of %d s, the signal after %d ms, and the warning '%s'", rows[i].words, lease_s, signal_ms, warning);
+    }
 }
 
 static void slots_need_the_base_group_unless_it_has_the_same_lock(void **state)
@@ -198,6 +251,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(one_group_has_the_defaults, forget),
         cmocka_unit_test_teardown(the_work_is_killed_in_time_for_the_cleanup, forget),
+        cmocka_unit_test_teardown(the_default_lease_grows_with_the_time_to_stop, forget),
         cmocka_unit_test_teardown(slots_need_the_base_group_unless_it_has_the_same_lock, forget),
         cmocka_unit_test_teardown(one_of_has_a_limit, forget),
         cmocka_unit_test_teardown(pausing_shortens_only_the_stop_timeout_of_the_election, forget),

@@ -183,13 +183,14 @@ static void send_answers(struct fake_keeper *k, unsigned orders)
         end_term(k);
 }
 
-static void set_grace(struct fake_keeper *k, unsigned orders)
+static void set_grace(struct fake_keeper *k, unsigned orders, enum keeper_event event)
 {
     const struct supervisor_options *o = k->options;
+    bool is_outage = event == KEEPER_TERM_OVER || (event == KEEPER_LOSS && k->reason == SUPERVISOR_REASON_RENEW_DEADLINE);
     if (orders & KEEPER_GRACE_LEAST)
         k->grace_at = time_max(k->grace_at, k->now_ns + SUPERVISOR_AFTER_HOOK_NS);
     if (orders & KEEPER_GRACE_STOP)
-        give_grace(k, supervisor_stop_grace_ns(o, k->asked, o->warm && !k->had_turn));
+        give_grace(k, time_max(supervisor_stop_grace_ns(o, k->asked, o->warm && !k->had_turn), is_outage ? o->outage_timeout_ns : 0));
     if (orders & KEEPER_GRACE_DRAIN)
         give_grace(k, o->drain_timeout_ns);
     if (orders & KEEPER_GRACE_PAUSE)
@@ -226,7 +227,7 @@ static unsigned step(struct fake_keeper *k, enum keeper_event event)
     if (cell.orders & KEEPER_THAW)
         k->process.is_frozen = false;
     send_answers(k, cell.orders);
-    set_grace(k, cell.orders);
+    set_grace(k, cell.orders, event);
     if (cell.orders & KEEPER_RUN_HOOK)
         run_hook(k);
 

@@ -1,5 +1,5 @@
 /* The time to stop in an outage, in virtual time (stage.h). The worker is a database: it stops at once while it is empty, and later needs
- * time to save. The lease is 15 s. */
+ * time to save. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -131,6 +131,20 @@ static void a_stored_time_to_stop_is_ignored(void **state)
     EXPECT(stops_in_outage(b, SAVE_MS));
 }
 
+/* ---- as long as in a planned stop ---- */
+
+static void a_save_has_the_drain_timeout(void **state)
+{
+    lead(a, "a", *state);
+    EXPECT(stops_in_outage(a, (int)(a->line.config.supervisor.drain_timeout_ns / NS_PER_MS) - 100));
+}
+
+static void a_save_has_no_more_than_the_drain_timeout(void **state)
+{
+    lead(a, "a", *state);
+    EXPECT(!stops_in_outage(a, (int)(a->line.config.supervisor.drain_timeout_ns / NS_PER_MS) + 100));
+}
+
 /* ---- the option ---- */
 
 static void the_users_stop_timeout_wins(void **state)
@@ -156,6 +170,12 @@ int main(void)
         CASE(a_save_ends_when_the_long_lease_runs_out, "g --outlive 30s --outlive-key-file /unused"),
         CASE(a_save_ends_after_a_rollout, "g --revision new"),
         CASE(a_stored_time_to_stop_is_ignored, "g --revision r"),
+        CASE(a_save_has_the_drain_timeout, "g"),
+        CASE(a_save_has_the_drain_timeout, "g --drain-timeout 100s"),
+        CASE(a_save_has_the_drain_timeout, "g --cleanup c"),
+        CASE(a_save_has_the_drain_timeout, "g --lease-duration 150s"),
+        CASE(a_save_has_no_more_than_the_drain_timeout, "g"),
+        CASE(a_save_has_no_more_than_the_drain_timeout, "g --lease-duration 150s"),
         CASE(the_users_stop_timeout_wins, "g --stop-timeout 1s"),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -537,7 +537,7 @@ static void no_term_begins_while_the_program_of_the_last_one_stops(void **state)
 {
     (void)state;
     b->program.stop_ms = 20 * S;
-    lead_with_stalled_keeper("g --warm");
+    lead_with_stalled_keeper("g --warm --stop-timeout 4s");
     pass(6 * S);
     leasehold_group_resign(b->elector.elections[0], 1);
     pass(AT_ONCE_MS);
@@ -603,7 +603,7 @@ static void the_loss_of_either_lock_ends_the_work(void **state)
 static void the_keeper_has_the_deadline_of_the_base_group(void **state)
 {
     (void)state;
-    lead(a, "g --slots 1");
+    lead(a, "g --slots 1 --stop-timeout 4s");
     start(b, "g");
     a->forbidden_lock = "g";
     pass(8 * S);
@@ -636,7 +636,7 @@ static void frozen_work_continues_when_both_locks_are_renewed(void **state)
 static void a_plain_copy_takes_the_place_of_slot_0(void **state)
 {
     (void)state;
-    lead(a, "g");
+    lead(a, "g --stop-timeout 4s");
     start(b, "g --slots 2");
     start(c, "g --slots 2");
     pass(FAILOVER_MS);

@@ -154,7 +154,7 @@ static void the_inequalities_are_told_in_numbers(void **state)
 {
     (void)state;
     contradicts("", "");
-    contradicts("renew-deadline = 14s\nstop-timeout = 1s",
+    contradicts("lease-duration = 15s\nrenew-deadline = 14s\nstop-timeout = 1s",
                 "renew-deadline 14s leaves 0.2s to stop the work, but stop-timeout is 1s: with lease-duration 15s it may be at most 13.2s"
                 " (lease-duration 20s is enough)");
     contradicts("renew-deadline = 14.3s", "renew-deadline 14.3s leaves no time to stop the work before the lease expires: with "

@@ -55,7 +55,8 @@ static void a_lease_duration_is_enough(void **state)
         { "lock = configmap\nlease-duration = 1h", 2700000, 6000, 4000 },
         { "lock = configmap\nlease-duration = 24h", 64800000, 6000, 4000 },
         /* The work needs the time. */
-        { "stop-timeout = 8s", 6202, 1240, 8000 },
+        { "stop-timeout = 8s", 10000, 2000, 8000 },
+        { "lease-duration = 15s\nstop-timeout = 8s", 6202, 1240, 8000 },
         { "lease-duration = 60s\nstop-timeout = 30s", 28310, 2000, 30000 },
         { "peer-lease = 6s", 2747, 549, 2142 },
         /* What is given stays. */
@@ -92,6 +93,19 @@ static void derived_times_can_be_asked_for(void **state)
     assert_string_equal(leasehold_options_get(o, "retry-period"), "800ms");
     assert_int_equal(leasehold_options_set(o, "lease-duration", NULL), 0);
     assert_string_equal(leasehold_options_get(o, "renew-deadline"), "10s");
+    leasehold_options_unref(o);
+}
+
+static void the_default_lease_grows_with_the_stop_timeout(void **state)
+{
+    (void)state;
+    static const char *const rows[][2] = { { "4s", "15s" }, { "4.2s", "15s" }, { "4.3s", "16s" }, { "30s", "42s" }, { NULL, "15s" } };
+    leasehold_options *o = leasehold_options_new();
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        assert_int_equal(leasehold_options_set(o, "stop-timeout", rows[i][0]), 0);
+        assert_string_equal(leasehold_options_get(o, "lease-duration"), rows[i][1]);
+        assert_string_equal(leasehold_options_get(o, "renew-deadline"), "10s");
+    }
     leasehold_options_unref(o);
 }
 
@@ -199,6 +213,7 @@ static void what_was_accepted_still_is(void **state)
 /* ---- the lease for a long stop timeout ---- */
 
 #define ADVICE " (lease-duration "
+#define CHOSEN "lease-duration = 15s\n" /* the default would grow */
 
 /* `lease_s` replaces the lease duration of `text`, unless it is 0. Returns the outage that the work survives, or -1 after a refusal. */
 static int64_t outage_ns(const char *text, long lease_s, struct program_traits traits, char sentence[MESSAGE_MAX])
@@ -218,17 +233,19 @@ static void a_refusal_names_a_lease_only_if_one_helps(void **state)
 {
     (void)state;
     static const char *const rows[][2] = {
-        { "stop-timeout = 30s", ADVICE "45s is enough)" },
-        { "stop-timeout = 14.19s", ADVICE "30s is enough)" },
-        { "stop-timeout = 10s\nrenew-deadline = 10s", ADVICE "25s is enough)" },
-        { "stop-timeout = 30s\noutlive = 45s\noutlive-key-file = key", ADVICE "45s is enough)" },
+        { CHOSEN "stop-timeout = 30s", ADVICE "45s is enough)" },
+        { CHOSEN "stop-timeout = 14.19s", ADVICE "30s is enough)" },
+        { CHOSEN "stop-timeout = 10s\nrenew-deadline = 10s", ADVICE "25s is enough)" },
+        { CHOSEN "stop-timeout = 30s\noutlive = 45s\noutlive-key-file = key", ADVICE "45s is enough)" },
         { "stop-timeout = 30s\nlock = configmap", ADVICE "50s is enough, unless Camel shares the lock)" },
         { "stop-timeout = 30s\nlock = configmap\npeer-lease = 1m", ADVICE "50s is enough)" },
-        { "stop-timeout = 84675s", ADVICE "86400s is enough)" },
-        { "stop-timeout = 84680s", "" },
-        { "stop-timeout = 30s\noutlive = 44s\noutlive-key-file = key", "" },
+        { CHOSEN "stop-timeout = 84675s", ADVICE "86400s is enough)" },
+        { CHOSEN "stop-timeout = 84680s", "" },
+        { "stop-timeout = 24h", "" },
+        { "stop-timeout = 30s\noutlive = 30s\noutlive-key-file = key", "" },
+        { CHOSEN "stop-timeout = 30s\noutlive = 44s\noutlive-key-file = key", "" },
         { "stop-timeout = 30s\npeer-lease = 15s", "" },
-        { "stop-timeout = 30s\nrenew-deadline = 5s", "" },
+        { CHOSEN "stop-timeout = 30s\nrenew-deadline = 5s", "" },
         /* The stop timeout is not the cause. */
         { "renew-deadline = 14.3s", "" },
         { "stop-timeout = 1s\nlease-duration = 15500ms", "" },
@@ -250,7 +267,7 @@ static void expect_sufficient_lease(const char *lock, const char *more, int stop
     assert_true(usual_ns > 0);
 
     snprintf(text, sizeof text, "%s\n%s\nstop-timeout = %ds", lock, more, stop_s);
-    assert_int_equal(outage_ns(text, 0, traits, sentence), -1);
+    assert_int_equal(outage_ns(text, 15, traits, sentence), -1);
     const char *advice = strstr(sentence, ADVICE);
     long lease_s = advice ? strtol(advice + strlen(ADVICE), NULL, 10) : 0;
     if (outage_ns(text, lease_s, traits, sentence) < usual_ns || outage_ns(text, lease_s - 5, traits, sentence) >= usual_ns)
@@ -273,6 +290,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_lease_duration_is_enough),
         cmocka_unit_test(derived_times_can_be_asked_for),
+        cmocka_unit_test(the_default_lease_grows_with_the_stop_timeout),
         cmocka_unit_test(every_lease_duration_is_enough),
         cmocka_unit_test(a_cleanup_takes_its_time_from_the_lease),
         cmocka_unit_test(what_was_accepted_still_is),
