@@ -1,5 +1,5 @@
 /* The state of the keeper, shared by its files: keeper.c detects events, keeper_orders.c carries out the orders that keeper_states.c
- * gives, and keeper_starting.c withholds the stop signal.
+ * gives, and keeper_starting.c decides whether a signal is withheld.
  *
  * Other files use only keeper_main() of shared.h. */
 #ifndef LEASEHOLD_SUPERVISOR_KEEPER_H
@@ -174,15 +174,13 @@ void keeper_report(const struct keeper *k, enum log_event_kind kind, enum superv
 /* Sends a signal to CMD, or with --signal-group to its process group. */
 void keeper_signal_cmd(struct keeper *k, int signal);
 
-/* Return the stop signal that CMD would get now, and send it. */
+/* Returns the stop signal that CMD would get now. */
 int keeper_stop_signal(const struct keeper *k);
-void keeper_send_stop_signal(struct keeper *k);
 
 /* True if CMD is starting, and would only die of the signal. False after a loss, which leaves no time to wait. */
 bool keeper_signal_cuts_start(const struct keeper *k, int signal, int64_t now);
 
-/* The first takes the place of the stop signal. The second sends that signal, and begins another grace period. */
-void keeper_withhold_signal(struct keeper *k);
+/* Sends the stop signal that was withheld, and begins another grace period. */
 void keeper_end_withholding(struct keeper *k, int64_t now);
 
 /* Logs the result of a signal for the leftovers. */

@@ -2,7 +2,7 @@
 puppet_mutation(withheld_signal_moves_kill_at starting no_period_outlasts_the_lease[second])
 puppet_mutation(withholding_moves_kill_at starting no_period_outlasts_the_lease[first])
 puppet_mutation(withholding_outlasts_elector starting a_loss_sends_the_signal_at_once[withheld])
-puppet_mutation(withheld_signal_ignores_probe_grace starting one_grace_period_before[probe])
+puppet_mutation(withheld_signal_ignores_probe_grace starting one_after_it[probe])
 puppet_mutation(hook_signal_cuts_start starting signal_of_a_hook)
 puppet_mutation(task_of_program_is_cut leftovers a_task_of_the_program_finishes[pool])
 puppet_mutation(filter_is_cut leftovers a_filter_passes)
