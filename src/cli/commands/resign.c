@@ -301,8 +301,7 @@ static int await_answer(const struct client *c, struct session *s, const leaseho
 {
     int64_t begin_ns = now_ns();
     int64_t wait_ns = time_min(longest_answer_ns(c), (c->until_ns - begin_ns) / 2); /* the handover needs the other half */
-    if (!c->has_timeout)
-        wait_ns = time_min(wait_ns, OFFER_USUAL_NS);
+    wait_ns = c->has_timeout ? wait_ns : time_min(wait_ns, OFFER_USUAL_NS);
     int64_t until_ns = begin_ns + wait_ns;
 
     for (int64_t pause_ns = SOON_NS;; pause_ns = pause_ns < POLL_NS ? 2 * pause_ns : POLL_NS) {
