@@ -5,5 +5,5 @@ leasehold_module(service
   features/kubernetes_events.c features/label_repair.c features/list.c features/long_wait.c features/once_every.c
   features/once_every_rule.c features/other_locks.c features/pod_label.c features/preemption.c features/relief.c
   features/relief_rule.c features/reminder.c features/restored.c features/rollout.c features/rollout_rule.c features/run.c features/withdrawals.c
-  features/stop_note.c
+  features/own_files.c features/stop_note.c
   DEPENDS module_balancer module_roster module_service_state module_settings module_wire module_membership module_election module_base PkgConfig::LEASEHOLD_JANSSON Threads::Threads)

@@ -36,8 +36,8 @@ struct status_server_waiter {
 };
 
 struct status_server {
-    int64_t started_s;     /* start of this process, in seconds since 1970 */
-    struct grants *grants; /* NULL: none are given */
+    _Atomic int64_t started_s; /* start of this process, in seconds since 1970 */
+    struct grants *grants;     /* NULL: none are given */
     pthread_t thread;
     struct event_base *base;
     struct httpd *httpd;

@@ -157,6 +157,16 @@ int status_server_open(int listening, leasehold_group *const *groups, size_t gro
     return 0;
 }
 
+int64_t status_server_start_s(const struct status_server *p)
+{
+    return p->started_s;
+}
+
+void status_server_set_start(struct status_server *p, int64_t started_s)
+{
+    p->started_s = started_s;
+}
+
 struct status_server *status_server_close(struct status_server *p)
 {
     if (!p)

@@ -38,8 +38,7 @@ static bool read_number(const json_t *json, const char *key, int *ret)
     return !value || (json_is_integer(value) && number >= 0);
 }
 
-/* Drops the oldest revisions of a list that is too long. */
-static bool read_list(const json_t *json, struct revision_list *ret)
+bool revisions_read_list(const json_t *json, struct revision_list *ret)
 {
     while (ret->count < json_array_size(json) && ret->count < REVISIONS_MAX) {
         const json_t *item = json_array_get(json, ret->count);
@@ -59,7 +58,8 @@ int revisions_read(const struct dialect *d, const json_t *object, const char *gr
     json_t *json = note_read(d, object, group, REVISIONS_NOTE);
     struct revisions note = { .nonce = object_nonce(json_object_get(json, "nonce")),
                               .is_overdue = json_is_true(json_object_get(json, "overdue")) };
-    bool has_lists = read_list(json_object_get(json, "proven"), &note.proven) && read_list(json_object_get(json, "tried"), &note.tried);
+    bool has_lists = revisions_read_list(json_object_get(json, "proven"), &note.proven) &&
+                     revisions_read_list(json_object_get(json, "tried"), &note.tried);
     bool is_whole = has_lists && note.nonce && read_name(json, note.revision);
     json_decref(json);
 
@@ -73,8 +73,7 @@ static json_t *unless_zero(json_int_t number)
     return number ? json_integer(number) : NULL;
 }
 
-/* Returns NULL when out of memory. */
-static json_t *pack_list(const struct revision_list *list)
+json_t *revisions_pack_list(const struct revision_list *list)
 {
     json_t *json = json_array();
     for (size_t i = 0; i < list->count; i++) {
@@ -92,8 +91,8 @@ static json_t *pack_list(const struct revision_list *list)
 int revisions_put(const struct dialect *d, json_t *object, const char *group, const struct revisions *note)
 {
     char nonce[OBJECT_NONCE_SIZE];
-    json_t *json =
-        json_pack("{s:s, s:s, s:o*, s:o, s:o}", "revision", note->revision, "nonce", object_nonce_text(note->nonce, nonce), "overdue",
-                  note->is_overdue ? json_true() : NULL, "proven", pack_list(&note->proven), "tried", pack_list(&note->tried));
+    json_t *json = json_pack("{s:s, s:s, s:o*, s:o, s:o}", "revision", note->revision, "nonce", object_nonce_text(note->nonce, nonce),
+                             "overdue", note->is_overdue ? json_true() : NULL, "proven", revisions_pack_list(&note->proven), "tried",
+                             revisions_pack_list(&note->tried));
     return note_put_json(d, object, group, REVISIONS_NOTE, json);
 }

@@ -51,6 +51,12 @@ bool revisions_name_is_good(const char *name);
 /* Returns NULL if the list has no such revision. */
 const struct revision *revisions_find(const struct revision_list *list, const char *name);
 
+/* Appends to *ret, and drops the oldest revisions of a list that is too long. Returns false if the list is malformed. */
+bool revisions_read_list(const json_t *json, struct revision_list *ret);
+
+/* Returns NULL when out of memory. */
+json_t *revisions_pack_list(const struct revision_list *list);
+
 /* Returns 1 and *ret, 0 if there is no note, or -1 if it is malformed. Then *ret is unchanged. */
 int revisions_read(const struct dialect *d, const json_t *object, const char *group, struct revisions *ret);
 

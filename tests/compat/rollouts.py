@@ -23,10 +23,10 @@ FAILS = ("sh", "-c", "exit 7")
 class Pod:
     """Its worker stamps a file, unless another one is given."""
 
-    def __init__(self, w: World, new: Version, version: Version, name: str, revision: str, *worker: str) -> None:
+    def __init__(self, w: World, new: Version, version: Version, name: str, revision: str, *worker: str, options: tuple[str, ...] = ()) -> None:
         self.name, self.port, self.stamps = name, free_port(), Stamps(w.folder / f"{name}.stamps")
         self.process = w.spawn(version.leasehold, "run", "app", f"--identity={name}", f"--revision={revision}", f"--http=127.0.0.1:{self.port}", *OPTIONS,
-                               "--", *(worker or (new.build / "stamper", w.folder / f"{name}.stamps")))
+                               *options, "--", *(worker or (new.build / "stamper", w.folder / f"{name}.stamps")))
 
     def readiness(self, query: str = "") -> tuple[int, str]:
         status, _, text = get(f"http://127.0.0.1:{self.port}/readyz{query}")
@@ -53,6 +53,7 @@ def play(new: Version, before: Version, after: Version) -> None:
 
         assert Pod(w, new, after, "broken", "two", *FAILS).process.wait(60) == 7, "the broken revision has had no trial"
         wait_for(lambda: starts(*olds) == 2, "the old revision to work again")
+        assert before is not new or sorted(map(starts, olds)) == [0, 2], "the previous leader has not gone first"
         restarted = Pod(w, new, after, "broken", "two", *FAILS)
         restarted.await_failed()
         for pod in olds:
@@ -73,15 +74,27 @@ def play(new: Version, before: Version, after: Version) -> None:
         assert overlap([(first, last) for pod in olds + fixes for _, first, last, _ in pod.stamps.read()]) == 0.0, "two workers lived at once"
 
 
+def follow(new: Version, old: Version) -> None:
+    """The note of the last release shows that its worker is healthy, so a converted container drops its files behind it."""
+    with world(new) as w:
+        first = Pod(w, new, new, "first", "one", options=("--in-application",))
+        first.await_ready()
+        second = Pod(w, new, old, "second", "one", options=("--in-application",))
+        second.await_ready()
+        w.run(new.leasehold, "transfer", "app", "--to", second.name)
+        assert first.process.wait(60) == 0 and starts(first) == starts(second) == 1, "the former leader has not restarted"
+
+
 def main() -> int:
     old, new = versions(*sys.argv[1:3])
     begin = time.monotonic()
     with concurrent.futures.ThreadPoolExecutor(2) as pool:
         plays = {f"from {before.name} to {after.name}": pool.submit(play, new, before, after) for before, after in ((old, new), (new, old))}
+        plays[f"behind {old.name}"] = pool.submit(follow, new, old)
     failures = [f"{name}: {future.exception()}" for name, future in plays.items() if future.exception()]
     for failure in failures:
         print(f"rollouts: {failure}")
-    print(f"rollouts: {len(plays) - len(failures)} of {len(plays)} directions work ({time.monotonic() - begin:.0f} s)")
+    print(f"rollouts: {len(plays) - len(failures)} of {len(plays)} cases work ({time.monotonic() - begin:.0f} s)")
     return 1 if failures else 0
 
 

@@ -72,6 +72,23 @@ def hand_over(page: Page, output: str | None = None) -> tuple[str, str]:
     return old, await_task_of_leader(place)
 
 
+def lead_again(page: Page, former: str) -> None:
+    """The former leader gets a new container, without the schedule of its term. `transfer` waits for that container."""
+    place = page.place
+    if place.holder("beat") == former:
+        return
+    wait_for(lambda: place.restarts(former), "the former leader to restart", PATIENCE_S, 0.5)
+    log = place.kubectl("logs", "--previous", former, "-c", "beat")
+    ensure("files of this container are out of date" in log, log)
+    files = place.kubectl("exec", former, "-c", "beat", "--", "ls")
+    ensure("celerybeat-schedule" not in files, files)
+
+    page.play_fence(f"leasehold transfer beat --to {former}", None)
+    ensure(await_task_of_leader(place) == former and place.restarts(former) == 1, place.kubectl("get", "pods"))
+    files = place.kubectl("exec", former, "-c", "beat", "--", "ls")
+    ensure("celerybeat-schedule" in files, files)
+
+
 def share_schedule(page: Page) -> None:
     """The file counts the tasks of two leaders."""
     place, heading = page.place, "Share the schedule"
@@ -109,14 +126,14 @@ def celery_beat(place: Place) -> None:
     write_manifests(page)
     page.play("Start it", None, "plain")
 
-    page.merge("beat.yaml", *page.fences("Decide where the schedule lives", "yaml"))
     page.play("Convert it", "first-step")
     page.play("Convert it", None)
     await_only_ready_pods(place, ALL_PODS)
     page.play("Check the result", "pods", "status", "log")
 
-    hand_over(page, "resign")
+    former, _ = hand_over(page, "resign")
     page.play_fence(page.fences("Hand over", "sh")[1], "tasks")
+    lead_again(page, former)
 
     page.replace("beat.yaml", "tasks:1.0", "tasks:1.1")
     page.play("Roll out a new version", "rollout")

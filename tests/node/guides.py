@@ -33,17 +33,21 @@ def play_drill(page: Page) -> None:
     place = page.place
     transfer, pods = page.fences("End with a drill", "sh")
     names = place.names()
+    former: set[str] = set()
     for standby in sorted(names - {place.holder()}):
+        leader = place.holder()
         page.play_fence(transfer.replace("POD", standby), None)
         ensure(place.holder() == standby, f"{place.holder()} leads, not {standby}")
         wait_for(lambda pod=standby: place.workers() == {pod}, f"work only in {standby}", PATIENCE_S, 0.2)
+        wait_for(lambda pod=leader: place.restarts(pod), f"{leader} to restart", PATIENCE_S, 0.5)
+        former.add(leader)
 
     await_only_ready_pods(place, len(names))
     done = page.run(pods)
     ensure(done.returncode == 0, done.stdout)
     header, *rows = (line.split() for line in done.stdout.splitlines())
     restarts = {row[0]: row[header.index("RESTARTS")] for row in rows}
-    ensure(restarts == dict.fromkeys(names, "1"), done.stdout)
+    ensure(restarts == {name: "2" if name in former else "1" for name in names}, done.stdout)
 
 
 def guides(place: Place) -> None:

@@ -45,6 +45,7 @@ def play(place: Place, strike: Callable[[], None], repair: Callable[[], None], r
         arrange(node, [site])
         leader, startups = holder_of(place.lease(NAME)), len(site.started_in("1"))
         ensure(not has_note(place), "a healthy leader has written the note")
+        restarts = place.restarts(leader)
         copies, began = Copies(), now()
 
         strike()
@@ -59,7 +60,8 @@ def play(place: Place, strike: Callable[[], None], repair: Callable[[], None], r
         copies.ended.set()
         ensure(count.seen == 2 and not count.two_s, count)
         ensure(len(site.started_in("1")) == startups + 1 and not has_note(place), site.started_in("1"))
-        return place.kubectl("logs", leader, f"--container={NAME}")
+        wait_for(lambda: place.restarts(leader) > restarts, "the former leader to restart", PATIENCE_S, 0.5)
+        return place.kubectl("logs", "--previous", leader, f"--container={NAME}")
     finally:
         node.kill_component(SECOND)
         node.kubectl("delete", "node", SECOND, "--ignore-not-found")

@@ -334,6 +334,13 @@ int run_config_read(const struct arguments *a, struct run_config *ret, char mess
     return 0;
 }
 
+bool run_config_has_own_container(const struct run_config *c)
+{
+    bool is_converted = c->supervisor.in_application && c->rollout.revision[0];
+    bool is_job = c->supervisor.once || c->once_every.interval_us;
+    return is_converted && !is_job && !c->has_slots && c->group_count == 1;
+}
+
 void run_config_free(struct run_config *c)
 {
     if (c->has_slots)

@@ -88,6 +88,10 @@ struct run_config {
     int verbose;
 };
 
+/* True if the worker continues on the files of its container, and the kubelet replaces that container when the run ends. Copies that work
+ * at once continue nothing. */
+bool run_config_has_own_container(const struct run_config *c);
+
 /* Reads arguments whose command has run_flags, and PRE_STOP_VARIABLE. Prints nothing, and uses no file, socket or clock.
  *
  * Returns 0, or a message about the first error and its kind: LEASEHOLD_ERR_SETTINGS if options_election() rejects the settings,

@@ -107,6 +107,7 @@ static void send_start(struct elector *x)
 
 static void start(struct elector *x)
 {
+    own_files_begin_work(&x->rollout.files);
     x->start.kind = x->config->supervisor.warm ? SUPERVISOR_TURN : SUPERVISOR_START;
     x->start.term += !x->config->supervisor.warm;
     job_leads(&x->job);
@@ -279,6 +280,32 @@ struct elector_orders elector_on_standstill(struct elector *x, int64_t now_ns)
     return take_orders(x);
 }
 
+/* ---- old files (docs/reference/rollouts.md, "Files of a former leader") ---- */
+
+static void restart(struct elector *x)
+{
+    if (x->restarts)
+        return;
+    x->restarts = true;
+    x->orders.remarks |= ELECTOR_DROPS_OLD_FILES;
+    leasehold_service_stop(x->service);
+}
+
+/* True if the next container would undo a handover: by a priority, if no file can tell it of the handover, or although --check fails. */
+static bool would_forget_handover(const struct elector *x)
+{
+    return (x->config->election.priority > 0 && !x->config->local_lock) || x->is_held_back;
+}
+
+/* Behind another revision, a rollout usually deletes the Pod, and a restart would only slow that down. Behind our own, the Pod is a
+ * standby, and must not need a restart when the leader fails. */
+static void restart_if_due(struct elector *x)
+{
+    bool is_early = x->rollout.follows_own_revision && !would_forget_handover(x);
+    if (rollout_needs_restart(&x->rollout) && x->work == WORK_IDLE && (is_early || x->rollout.would_lead))
+        restart(x);
+}
+
 /* ---- the base group, whose lease slot 0 also needs ---- */
 
 bool elector_uses_base_group(const struct elector *x)
@@ -318,6 +345,7 @@ struct elector_orders elector_on_dispatch(struct elector *x)
         if (lease_set_waive(&x->lease_set))
             start(x);
     }
+    restart_if_due(x);
     return take_orders(x);
 }
 
@@ -358,7 +386,12 @@ static void on_term(struct elector *x, const leasehold_event *e, enum lease_set_
         campaign_for_base_group(x);
         break;
     case LEASE_SET_START:
-        start(x);
+        if (rollout_needs_restart(&x->rollout)) {
+            restart(x);
+            work_stopped(x);
+        } else {
+            start(x);
+        }
         break;
     case LEASE_SET_EXTEND:
         extend(x);

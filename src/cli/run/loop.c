@@ -46,6 +46,8 @@ static void carry_out(struct run_loop *l, struct elector_orders orders)
     else if (orders.check == ELECTOR_CHECK_END)
         check_worker_ended(l->check);
 
+    if (l->outputs.run->kept)
+        run_remember(x->elections[0], &l->outputs.run->kept->memory);
     outputs_on_remarks(&l->outputs, orders.remarks);
     if (orders.gives_up_keeper)
         give_up_keeper();
@@ -154,6 +156,9 @@ static bool open_all(struct run_loop *l, const struct run *run)
         cli_log("run", "%s", message);
         return false;
     }
+
+    if (run->kept)
+        run_recall(l->elector.elections[0], &run->kept->memory);
 
     const char *check_as = c->check_as ? c->check_as : c->run_as;
     if (c->check && !(l->check = check_open("run", c->check, check_as, &c->health)))

@@ -21,7 +21,16 @@ bool outputs_open(struct outputs *o)
             return false;
     }
 
-    return !c->http || (o->status_server = http_serve("run", o->run->http_fd, groups, c->group_count, NULL));
+    if (c->http && !(o->status_server = http_serve("run", o->run->http_fd, groups, c->group_count, NULL)))
+        return false;
+
+    /* It counts once, since the failure of an elector must show as a restart. */
+    struct restart_file *kept = o->run->kept;
+    if (o->status_server && kept && kept->started_s > 0)
+        status_server_set_start(o->status_server, kept->started_s);
+    if (kept)
+        kept->started_s = 0;
+    return true;
 }
 
 void outputs_close(struct outputs *o)
@@ -61,6 +70,18 @@ void outputs_on_event(struct outputs *o, const leasehold_event *e)
         o->run->log.optional = NULL;
 }
 
+static void announce_restart(const struct outputs *o)
+{
+    const char *local_lock = o->run->config.local_lock;
+    struct restart_file content = { .memory = o->run->kept->memory };
+    if (o->status_server)
+        content.started_s = status_server_start_s(o->status_server);
+
+    cli_log("run", "another Pod's worker has run since ours, so the files of this container are out of date: exiting, to get a new one");
+    if (local_lock && restart_file_write(local_lock, &content) < 0)
+        cli_log("run", "cannot write a file beside %s (%m): the next container will not know of the handover", local_lock);
+}
+
 void outputs_on_remarks(const struct outputs *o, unsigned remarks)
 {
     const char *base_group = o->run->config.base_group;
@@ -73,6 +94,8 @@ void outputs_on_remarks(const struct outputs *o, unsigned remarks)
                 base_group, base_group);
     if (remarks & ELECTOR_SURVIVOR_WITHOUT_LEASE)
         cli_log("run", "leasehold may not kill the worker, and no longer renews the lease: kill it, or two workers can run");
+    if (remarks & ELECTOR_DROPS_OLD_FILES)
+        announce_restart(o);
     if (remarks & ELECTOR_BEGINS_TO_WORK)
         job_log_replaced(&o->elector->job);
 }

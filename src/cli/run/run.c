@@ -4,7 +4,9 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -263,6 +265,30 @@ static int64_t pod_created_us(void)
     return (link.st_mtim.tv_sec * NS_PER_S + link.st_mtim.tv_nsec) / NS_PER_US;
 }
 
+static bool is_root_read_only(void)
+{
+    struct statvfs root;
+    return statvfs("/", &root) == 0 && (root.f_flag & ST_RDONLY);
+}
+
+/* Returns false after printing an error. */
+static bool prepare_restart(struct run *r)
+{
+    struct run_config *c = &r->config;
+    c->rollout.drops_old_files = run_config_has_own_container(c) && !is_root_read_only();
+    if (!c->rollout.drops_old_files)
+        return true;
+
+    r->kept = mmap(NULL, sizeof *r->kept, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0); /* lives as long as the process */
+    if (r->kept == MAP_FAILED) {
+        cli_log("run", "out of memory");
+        return false;
+    }
+    if (c->local_lock)
+        *r->kept = restart_file_take(c->local_lock);
+    return true;
+}
+
 static int run(struct run *r)
 {
     const struct run_config *c = &r->config;
@@ -287,6 +313,8 @@ static int run(struct run *r)
     warn_of_short_stop(c);
 
     if (!prepare_hook(c, &s) || !run_environment_prepare(&s))
+        return SUPERVISOR_EXIT_FAILURE;
+    if (!prepare_restart(r))
         return SUPERVISOR_EXIT_FAILURE;
     prepare_options(r);
 

@@ -11,6 +11,7 @@
 #include "cli/run/hung_writes.h"
 #include "cli/run/once_every.h"
 #include "cli/run/outage.h"
+#include "cli/run/restart_file.h"
 #include "cli/output/repeats.h"
 
 /* Whether the API server answers requests for the locks, and what the log says about it. */
@@ -45,6 +46,9 @@ struct run {
     int local_fd;               /* open and locked file of --local-lock; -1: there is none, or another process holds it */
     struct run_log log;
     struct job job; /* --once-every, as it was at the start of the run */
+
+    /* With rollout.drops_old_files, else NULL. All processes share it, so that an elector that has failed passes it on to the next one. */
+    struct restart_file *kept;
 };
 
 /* Returns the exit code. */

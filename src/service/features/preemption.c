@@ -2,6 +2,8 @@
  *
  * Here: when it asks for that. Not here: the request and how the leader follows it (handover.h), and how long candidates with a lower
  * priority hold back when the lock is free (timing_delay()). */
+#include "service/features/preemption.h"
+
 #include <string.h>
 
 #include "service/group.h"
@@ -124,6 +126,19 @@ static void yield(leasehold_group *g)
 {
     struct preemption *o = g->states[FEATURE_PREEMPTION];
     *o = (struct preemption){ .yields = true };
+}
+
+void preemption_remember(const leasehold_group *g, struct run_memory *memory)
+{
+    const struct preemption *o = g->states[FEATURE_PREEMPTION];
+    memory->yields = o->yields;
+    memory->yields_to = o->yields_to;
+}
+
+void preemption_recall(leasehold_group *g, const struct run_memory *memory)
+{
+    struct preemption *o = g->states[FEATURE_PREEMPTION];
+    *o = (struct preemption){ .yields = memory->yields, .yields_to = memory->yields_to };
 }
 
 const struct feature preemption_feature = {

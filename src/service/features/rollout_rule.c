@@ -12,6 +12,9 @@ enum {
     KUBELET_MAX_MS = 60000,          /* its report may never come: a postStart hook can wait for the worker */
 };
 
+/* The order of the candidates by their files. */
+enum { RANK_NEWEST_FILES = 0, RANK_NO_FILES, RANK_OLD_FILES };
+
 static int trials_of(const struct revisions *note, const char *revision)
 {
     const struct revision *tried = revisions_find(&note->tried, revision);
@@ -79,6 +82,37 @@ static void notice_events(struct rollout *r, struct rollout_lock *lock, const st
         r->is_superseded = r->is_proven && !is_own;
 }
 
+/* A revision may have passed its trial while the container restarted. */
+static void notice_missed_trial(struct rollout *r, const struct revision_list *proven)
+{
+    const char *last = proven->items[0].name;
+    if (r->known.count > 0 && proven->count > 0 && !revisions_find(&r->known, last))
+        r->is_superseded = r->is_proven && strcmp(last, r->settings.revision) != 0;
+    r->known.count = 0;
+}
+
+static void follow_files(struct rollout *r, const struct rollout_lock *lock, const struct revisions *note, uint64_t nonce)
+{
+    const struct record *record = &lock->record;
+    bool is_ours = record_has_valid_mark(record) && record->mark.nonce == nonce;
+    if (is_ours)
+        own_files_see_own_record(&r->files, record->renew_us);
+    else
+        own_files_see_proofs(&r->files, &lock->note.proven);
+
+    const struct revision *own = revisions_find(&note->proven, r->settings.revision);
+    bool is_healthy = record->kind == RECORD_HELD && own && !own->at_ms;
+    r->follows_own_revision = !is_ours && is_healthy && rollout_is_own_revision(r, lock);
+}
+
+static void count_overdue(struct rollout_lock *lock, const struct record *record, const struct revisions *note)
+{
+    if (rollout_holder(note, record) != ROLLOUT_OVERDUE)
+        lock->overdue_records = 0;
+    else if (!record_equal(record, &lock->record) && lock->overdue_records <= RANK_OLD_FILES)
+        lock->overdue_records++;
+}
+
 static void compare_times(struct rollout *r, struct rollout_lock *lock)
 {
     int64_t created_ms = r->settings.created_us / US_PER_MS;
@@ -104,12 +138,15 @@ static void learn_start(struct rollout *r, const struct revision_list *proven)
 void rollout_see(struct rollout *r, struct rollout_lock *lock, const struct record *record, const struct revisions *note, uint64_t nonce)
 {
     notice_events(r, lock, record, note);
+    notice_missed_trial(r, &note->proven);
+    count_overdue(lock, record, note);
     struct revisions before = lock->note;
     lock->record = *record;
     lock->note = *note;
     complete_times(&lock->note, record, &before);
     compare_times(r, lock);
     learn_start(r, &note->proven);
+    follow_files(r, lock, note, nonce);
 
     /* Another trial in between does not show that the older candidates are gone, but one of our revision has looked for them. */
     enum rollout_holder holder = rollout_holder(note, record);
@@ -212,6 +249,35 @@ enum rollout_turn rollout_turn(const struct rollout *r, const struct rollout_loc
     if (steps_back || r->others_fit_at_ns == INT64_MAX)
         return ROLLOUT_LAST;
     return r->is_proven && rollout_holder(&lock->note, &lock->record) >= ROLLOUT_ON_TRIAL ? ROLLOUT_FIRST : ROLLOUT_AS_USUAL;
+}
+
+bool rollout_needs_restart(const struct rollout *r)
+{
+    return r->settings.drops_old_files && r->files.age == OWN_FILES_OLD;
+}
+
+bool rollout_restarts_first(struct rollout *r)
+{
+    if (!r || !rollout_needs_restart(r))
+        return false;
+    r->would_lead = true;
+    return true;
+}
+
+int rollout_files_rank(const struct rollout *r, const struct rollout_lock *lock)
+{
+    if (rollout_needs_restart(r))
+        return RANK_OLD_FILES;
+
+    /* Only a trial interrupts a leader that is then likely to be there still. Other failovers must not wait for one. */
+    bool follows_trial = rollout_holder(&lock->note, &lock->record) >= ROLLOUT_ON_TRIAL && lock->note.proven.count > 0;
+    bool is_previous_leader = r->is_proven && r->files.age == OWN_FILES_NEWEST;
+    return follows_trial && !is_previous_leader ? RANK_NO_FILES : RANK_NEWEST_FILES;
+}
+
+bool rollout_may_end_trial(const struct rollout *r, const struct rollout_lock *lock)
+{
+    return lock->overdue_records > rollout_files_rank(r, lock);
 }
 
 /* ---- the holder ---- */

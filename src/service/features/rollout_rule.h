@@ -17,6 +17,7 @@
 
 #include "base/message.h"
 #include "election/election.h"
+#include "service/features/own_files.h"
 #include "wire/own_pod.h"
 #include "wire/revisions.h"
 
@@ -28,6 +29,7 @@ struct rollout_settings {
     int64_t healthy_after_ns; /* how long it must pass them */
     int64_t lease_ns;         /* election_settings_usual_lease_ns() */
     int64_t renew_interval_ns;
+    bool drops_old_files; /* it never leads on old files, but exits, and gets a new container */
 };
 
 /* Each of the first four implies those before it. */
@@ -66,6 +68,11 @@ struct rollout {
     bool is_superseded;    /* since our proof, another revision was the last to pass a trial */
     int64_t healthy_at_ms; /* the last time of this revision's proof in a note */
     int start_ms;          /* the start of this revision in its last trial, or else that of the revision before */
+
+    struct own_files files;
+    bool follows_own_revision;  /* by the last record, another candidate of our revision leads, and its worker is healthy */
+    bool would_lead;            /* with old files, it has left a request or an offer to its next container */
+    struct revision_list known; /* the proven revisions that the process before this one knew; empty: there was none */
 };
 
 enum rollout_holder {
@@ -82,6 +89,7 @@ struct rollout_lock {
     struct revisions note;         /* the last one that could be read, so it outlasts a deletion of the lock; each entry has its time */
     bool was_tried;                /* a trial of our revision has begun since the creation of our Pod */
     bool follows_without_revision; /* the last other holder had no revision, and we have not returned the lock to it yet */
+    int overdue_records;           /* how many renewals in a row have shown an overdue trial */
 };
 
 /* Why an unproven candidate requests no trial. With several locks, the highest value counts. */
@@ -125,6 +133,19 @@ bool rollout_steps_back(const struct rollout *r, const struct rollout_lock *lock
 
 /* `steps_back`: by any lock. */
 enum rollout_turn rollout_turn(const struct rollout *r, const struct rollout_lock *lock, bool steps_back);
+
+/* True if the container must end before this candidate leads again. */
+bool rollout_needs_restart(const struct rollout *r);
+
+/* Call it before the candidate asks for the lock, or accepts an offer. Returns true if it must leave that to its next container. Accepts
+ * NULL. */
+bool rollout_restarts_first(struct rollout *r);
+
+/* Returns for how many halves of a retry period the candidate leaves a free lock to those that may have newer files. */
+int rollout_files_rank(const struct rollout *r, const struct rollout_lock *lock);
+
+/* True if the holder's trial is overdue, and the candidates with newer files have had their chance to request the lock. */
+bool rollout_may_end_trial(const struct rollout *r, const struct rollout_lock *lock);
 
 /* Returns how long after the beginning of its term our worker must be healthy. */
 int64_t rollout_deadline_ns(const struct rollout *r);

@@ -1,6 +1,7 @@
 #include "service/features/run.h"
 
 #include "base/bug.h"
+#include "service/features/preemption.h"
 #include "service/features/rollout.h"
 #include "service/group.h"
 
@@ -17,6 +18,24 @@ void service_attach_relief(leasehold_service *s, struct relief *relief)
 {
     BUG_UNLESS(!s->groups);
     s->relief = relief;
+}
+
+void run_remember(leasehold_group *g, struct run_memory *memory)
+{
+    BUG_UNLESS(mutex_lock(g->mutex) == 0);
+    if (g->lock && election_knows_lock(&g->election)) {
+        rollout_remember(g, memory);
+        preemption_remember(g, memory);
+    }
+    mutex_unlock(g->mutex);
+}
+
+void run_recall(leasehold_group *g, const struct run_memory *memory)
+{
+    BUG_UNLESS(mutex_lock(g->mutex) == 0);
+    rollout_recall(g, memory);
+    preemption_recall(g, memory);
+    mutex_unlock(g->mutex);
 }
 
 void warm_set_loading(leasehold_group *g, bool loads, bool announces, bool has_announced)

@@ -65,7 +65,7 @@ struct cluster {
     /* Set before cluster_open(). */
     struct stage stage;
     int replicas, surge, groups, healthy_after_ms;
-    bool has_label, has_other_container, has_startup_probe, outlives, is_warm, announces;
+    bool has_label, has_other_container, has_startup_probe, outlives, is_warm, announces, has_writable_root;
     struct node nodes[NODES];
 
     char words[COMMAND_LINE_MAX / 2]; /* for `run`, without the revision */

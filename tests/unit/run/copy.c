@@ -1,9 +1,12 @@
 /* One copy of `leasehold run`: stands in for src/cli/run/loop.c, and for the processes of checks and probes. */
 #include <leasehold/testing.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cli/options/flags_rules.h"
+#include "cli/run/restart_file.h"
 #include "stage.h"
 
 /* ---- the command line ---- */
@@ -126,12 +129,28 @@ static void send_to_keeper(struct copy *c, const struct supervisor_message *m)
         mailbox_put(&c->keeper.in, m);
 }
 
+/* Takes the way through a real file, so that the stories also show what that loses. */
+static void remember(struct copy *c)
+{
+    char folder[] = "/tmp/leasehold-stage-XXXXXX", lock[sizeof folder + sizeof "/lock"];
+    struct restart_file content = { .started_s = 0 };
+    STAGE_EXPECT(c->stage, mkdtemp(folder) != NULL);
+    snprintf(lock, sizeof lock, "%s/lock", folder);
+
+    run_remember(c->elector.elections[0], &content.memory);
+    STAGE_EXPECT(c->stage, restart_file_write(lock, &content) == 0);
+    c->memory = restart_file_take(lock).memory;
+    STAGE_EXPECT(c->stage, rmdir(folder) == 0);
+}
+
 /* Returns false if the elector has ended. */
 static bool carry_out(struct copy *c, struct elector_orders orders)
 {
     if (orders.message.kind != SUPERVISOR_MESSAGE_NONE)
         send_to_keeper(c, &orders.message);
     c->remarks |= orders.remarks;
+    if (orders.remarks & ELECTOR_DROPS_OLD_FILES)
+        remember(c);
 
     /* Otherwise the watch for a standstill would keep the old deadline. */
     bool extends_work = orders.message.kind == SUPERVISOR_DEADLINE || orders.message.kind == SUPERVISOR_RESUME;
@@ -173,12 +192,16 @@ void copy_launch(struct copy *c)
     leasehold_time now = world_now(w);
     host_leave(w);
 
+    leasehold_options_set(config->options, "local-lock", ""); /* the stage has no files */
     leasehold_testing_share(config->options, c->stage->server);
     leasehold_options_set_log(config->options, on_log, c);
     struct job job = job_begin(config, now.boot_ns, (now.wall_ns + c->wall_offset_ns) / NS_PER_US);
     stage_expect(c->stage, elector_open(&c->elector, config, &job, now.boot_ns, message), message, __LINE__);
     network_connect(c);
     stage_expect(c->stage, elector_open_elections(&c->elector, message), message, __LINE__);
+    if (config->rollout.drops_old_files)
+        run_recall(c->elector.elections[0], &c->memory);
+    c->memory = (struct run_memory){ .is_proven = false };
     for (size_t i = 0; i < config->group_count; i++)
         c->places[i] = server_place(c->elector.elections[i]);
     if (c->elector.base_group)
@@ -308,6 +331,8 @@ static void turn_elector(struct copy *c, int64_t now_ns)
 void copy_advance(struct copy *c)
 {
     fake_keeper_advance(&c->keeper, stage_now_ns(c->stage));
+    if (rollout_needs_restart(&c->elector.rollout)) /* a real elector wakes for each record, but here only for an event */
+        c->is_awake = true;
     if (c->is_keeper_stalled && c->keeper.now_ns >= c->keeper.kill_timer_ns)
         copy_kill(c);
 }

@@ -13,6 +13,7 @@ const char *const count_names[COUNTS] = {
     [INTERRUPTIONS] = "interruptions by a broken version",
     [CONTESTED_LOCKS] = "terms that began beside a failed or superseded standby",
     [LABELS_OF_LOST_PODS] = "Pods that were lost or cut off with the label",
+    [OUTDATED_CONTAINERS] = "containers whose files another worker has outdated",
     [EXCUSED_NEW_POD] = "excused: a new Pod gets another trial",
     [EXCUSED_LATE_POD] = "excused: so does a Pod that is set up after the trial has begun",
     [EXCUSED_SKEW] = "excused: clocks differ",
@@ -29,6 +30,7 @@ const char *const count_names[COUNTS] = {
     [NO_LEADER] = "no Pod leads, although the server answers most requests",
     [NO_SERVICE] = "a working version could serve, but does not",
     [ROLLOUT_IS_STUCK] = "a good rollout does not complete",
+    [WORKS_ON_OLD_FILES] = "a container works again, although another worker has been healthy since",
 };
 
 /* Twice the usual number, and a reserve for chance, which matters in few lives. */

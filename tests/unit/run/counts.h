@@ -16,6 +16,7 @@ enum count {
     INTERRUPTIONS,
     CONTESTED_LOCKS,
     LABELS_OF_LOST_PODS,
+    OUTDATED_CONTAINERS,
 
     /* Excuses. */
     EXCUSED_NEW_POD,
@@ -36,6 +37,7 @@ enum count {
     NO_LEADER,
     NO_SERVICE,
     ROLLOUT_IS_STUCK,
+    WORKS_ON_OLD_FILES,
     COUNTS
 };
 

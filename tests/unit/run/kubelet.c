@@ -50,6 +50,9 @@ static void start_main(struct cluster *k, struct pod *pod)
     c->wall_offset_ns = pod->node->offset_ms * NS_PER_MS;
     c->line.config.rollout.created_us = (set_up_ns + c->wall_offset_ns) / NS_PER_US;
     c->line.config.supervisor.in_application = true;
+    c->line.config.rollout.drops_old_files = k->has_writable_root && run_config_has_own_container(&c->line.config);
+    if (pod->main.starts == 0)
+        c->memory = (struct run_memory){ .is_proven = false };
     c->program = (struct program){ .ready_ms = v->ready_ms,
                                    .load_ms = v->load_ms,
                                    .stop_ms = v->stop_ms,

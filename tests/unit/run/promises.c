@@ -483,6 +483,34 @@ bool promises_excuse_wait(struct promises *p)
     return true;
 }
 
+/* ---- no container works on old files ---- */
+
+static void outdate_others(struct promises *p, const struct pod *leader)
+{
+    EACH_POD (pod, p->cluster) {
+        struct pod_history *h = history_of(p, pod);
+        if (pod == leader || h->number != pod->number || h->outdated == h->worked_in)
+            continue;
+        h->outdated = h->worked_in;
+        p->counts[OUTDATED_CONTAINERS] += h->outdated == pod->main.starts;
+    }
+}
+
+static void check_files(struct promises *p, const struct pod *pod)
+{
+    struct pod_history *h = history_of(p, pod);
+    if (!p->cluster->has_writable_root || p->cluster->groups > 1 || !pod->copy->runs || !fake_keeper_works(&pod->copy->keeper))
+        return;
+    if (h->outdated == pod->main.starts)
+        fail(p, WORKS_ON_OLD_FILES, pod->name);
+    h->worked_in = pod->main.starts;
+
+    /* The others learn of its health only from a renewal. */
+    int64_t healthy_ms = time_max(h->passes_ms + p->cluster->healthy_after_ms, p->disturbed_ms);
+    if (is_proven(pod) && now(p) - healthy_ms > p->bounds.renew_ms)
+        outdate_others(p, pod);
+}
+
 /* ---- all of them ---- */
 
 void promises_begin_rollout(struct promises *p)
@@ -516,6 +544,7 @@ void promises_check(struct promises *p, bool has_fault)
         check_availability(p, pod);
         check_endpoint(p, pod);
         check_leadership(p, pod);
+        check_files(p, pod);
     }
     check_completion(p);
     check_service(p);

@@ -27,6 +27,7 @@ struct pod_history {
     int64_t passes_ms;        /* since when its worker passes the probes */
     int64_t misleads_ms;      /* since when it gets requests that it cannot serve */
     int64_t could_lead_ms;    /* since when it stands by on a flaky server, while no Pod leads */
+    int worked_in, outdated;  /* the last container that has worked, and the last with old files, by main.starts */
 };
 
 struct version_history {

@@ -66,9 +66,10 @@ struct copy {
     struct place places[STAGE_GROUPS_MAX + 1]; /* the locks of its groups, then that of the base group */
     struct health health;                      /* of --check */
     int64_t next_check_ns;
-    bool is_awake;         /* the elector has had an input, so that its loop goes round once more */
-    int open_starts;       /* STARTs without their WORK_STOPPED */
-    bool may_outrun_lease; /* the worker was out of reach while the lease could not be renewed */
+    struct run_memory memory; /* for its next start, as in the file of restart_file.h */
+    bool is_awake;            /* the elector has had an input, so that its loop goes round once more */
+    int open_starts;          /* STARTs without their WORK_STOPPED */
+    bool may_outrun_lease;    /* the worker was out of reach while the lease could not be renewed */
 };
 
 /* A message between a leader and a standby. It arrives in the next step. */

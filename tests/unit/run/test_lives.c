@@ -3,7 +3,8 @@
  *
  *   test_run_lives [LIVES [FIRST_SEED]]
  *
- * Seeds from WARM_SEEDS on have --warm, and more outages. Those from FLAKY_SEEDS on have a flaky server instead.
+ * Seeds from WARM_SEEDS on have --warm, and more outages. Those from FLAKY_SEEDS on have a flaky server instead. Only those from
+ * WRITABLE_SEEDS to WARM_SEEDS have containers that restart for their old files.
  * TRACE=SEED prints the story of that seed. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -17,6 +18,7 @@
 #include "promises.h"
 
 enum { LIVES_DEFAULT = 30, WARM_SEEDS = 1000000, FLAKY_SEEDS = 2000000, RELEASES_MAX = 4, FAULTS_AT_ONCE = 2, LIFE_MAX_MS = 1800 * SECOND };
+enum { WRITABLE_SEEDS = 500000 };
 enum { READY_MAX_MS = 3 * SECOND, STOP_MAX_MS = 600, LINGER_MS = 100 * SECOND, LINGER_ONE_IN = 12 };
 
 enum fault { NO_FAULT = 0, CRASH, EVICTION, WORKER_IS_UNREADY, POWER_FAILS, CUT_FROM_ALL, CUT_FROM_SERVER, HANG, REFUSAL, FAULTS };
@@ -285,6 +287,7 @@ static void choose_settings(void)
     k->has_startup_probe = one_in(2);
     k->healthy_after_ms = healthy_after_ms[below(4)];
     k->is_warm = k->stage.seed >= WARM_SEEDS && k->stage.seed < FLAKY_SEEDS;
+    k->has_writable_root = k->stage.seed >= WRITABLE_SEEDS && k->stage.seed < WARM_SEEDS;
     k->announces = k->is_warm && !one_in(4);
     life.plain_readyz_in_4 = below(3) * below(3);
 
@@ -422,6 +425,12 @@ static void warm_rollouts_keep_them_too(void **state)
     live_from(WARM_SEEDS);
 }
 
+static void restarts_for_old_files_break_no_promise(void **state)
+{
+    (void)state;
+    live_from(WRITABLE_SEEDS);
+}
+
 static void a_flaky_server_breaks_no_promise(void **state)
 {
     (void)state;
@@ -522,6 +531,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(rare_lives_keep_them_too),
         cmocka_unit_test(old_pods_do_not_follow_an_evicted_new_leader),
         cmocka_unit_test(a_tried_version_leaves_the_slot_of_a_lost_leader),
+        cmocka_unit_test(restarts_for_old_files_break_no_promise),
         cmocka_unit_test(a_flaky_server_breaks_no_promise),
     };
     lives = argc > 1 ? (unsigned)strtoul(argv[1], NULL, 10) : LIVES_DEFAULT;
