@@ -143,7 +143,7 @@ static void a_leader_that_outlives_its_lease_is_ready_while_it_works(void **stat
     stage_create_lease(&stage, "g");
     a->machine = 1;
     b->machine = 2;
-    start_both(INJECTED " --outlive 10m --outlive-key-file /unused");
+    start_both(INJECTED " --outlive 10m --outlive-key-file /unused --stop-timeout 4s");
     stage_run(&stage, LEASE_MS); /* a new candidate first waits for a lease */
     cut_both(true);
     pass(LONG_MS, true);
@@ -192,7 +192,7 @@ static void a_former_leader_that_never_got_the_label_is_ready(void **state)
 static void a_leader_that_moves_to_another_slot_is_ready(void **state)
 {
     (void)state;
-    start(a, INJECTED " --slots 2");
+    start(a, INJECTED " --slots 2 --stop-timeout 4s");
     size_t first = copy_group(a);
     a->forbidden_lock = first ? "g-1" : "g-0";
     stage_run(&stage, 2 * LEASE_MS);
