@@ -34,7 +34,7 @@ def test_an_exec_probe_is_a_variable(kind):
 
 def test_a_second_pass_moves_a_probe_from_the_command_line():
     option = "--liveness-probe=" + json.dumps(probe("own"))
-    output = inject(text=deployment(command=["/.leasehold/bin/leasehold", "run", "app", option, "--", "work", "--liveness-probe=its"]))
+    output = inject(text=deployment(command=["/.leasehold/bin/leasehold", "run", "app", option, "--stop-signal=TERM", "--", "work", "--liveness-probe=its"]))
     assert "LEASEHOLD_LIVENESS_PROBE" in output
     assert re.findall("--liveness-probe.*", output) == ["--liveness-probe=its"]
 

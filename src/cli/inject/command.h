@@ -17,4 +17,7 @@ typedef int live_function(const struct call *call, const struct scope *scope);
 int cli_inject(struct arguments *a, const struct command *run, const struct command *release, const char *default_image,
                live_function *live);
 
+/* True for the command line of the releaser's postStart hook. Its last word is the local lock. */
+bool cli_inject_is_releaser_hook(int argc, char **argv);
+
 #endif

@@ -16,7 +16,8 @@
 #define PLAIN "containers: [{name: app, image: app, command: [work]}]"
 #define IN_APPLICATION "env: [{name: LEASEHOLD_IN_APPLICATION, value: 'yes'}]"
 #define RUNS(words)                                                                                                                        \
-    "containers: [{name: app, image: app, " IN_APPLICATION ", command: [/.leasehold/bin/leasehold, run, " words ", --, work]}]"
+    "containers: [{name: app, image: app, " IN_APPLICATION ", command: [/.leasehold/bin/leasehold, run, " words                            \
+    ", --stop-signal=TERM, --, work]}]"
 #define LOCKED RUNS("app")
 #define BY_LABEL "selector: {matchLabels: {app: app}}"
 #define RECREATE "strategy: {type: Recreate}, "
@@ -228,7 +229,8 @@ static void the_lock_counts_and_not_its_options(void **state)
 #define FROM(name) VARIABLE("valueFrom: {configMapKeyRef: {name: " name ", key: k}}")
 #define PLAIN_WITH(env) "containers: [{name: app, image: app, env: [" env "], command: [work]}]"
 #define LOCKED_WITH(env, options)                                                                                                          \
-    "containers: [{name: app, image: app, env: [" env "], command: [/.leasehold/bin/leasehold, run, app, " options "--, work]}]"
+    "containers: [{name: app, image: app, env: [" env "], command: [/.leasehold/bin/leasehold, run, app, " options                         \
+    "--stop-signal=TERM, --, work]}]"
 #define ORIGINAL(env) .input = DEPLOYMENT("", PLAIN_WITH(env))
 #define CONVERTED(env, options) .input = DEPLOYMENT("replicas: 3, ", LOCKED_WITH(env, options))
 #define IN_CLUSTER(env, options) .workload = DEPLOYMENT("replicas: 3, ", LOCKED_WITH(env, options)), .pods = POD(LOCKED_WITH(env, options))
