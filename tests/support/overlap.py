@@ -29,6 +29,7 @@ class Stamps:
         self.path, self.offset, self.rest = pathlib.Path(path), 0, b""
         self.stretches: list[list[float]] = []  # [pid, first, last, widest pause]
         self.newest: dict[int, list[float]] = {}  # pid -> its stretch
+        self.identities: dict[int, list[bytes]] = {}  # pid -> the rest of its last line
         self.path.touch()
 
     def read(self) -> list[list[float]]:
@@ -39,7 +40,10 @@ class Stamps:
         lines = (self.rest + data).split(b"\n")
         self.rest = lines.pop()
         for line in lines:
-            stamp, pid = line.split()[:2]
+            stamp, pid, *identity = line.split()
+            if self.identities.get(int(pid)) != identity:  # a restarted container gives its worker the same pid again
+                self.newest.pop(int(pid), None)
+                self.identities[int(pid)] = identity
             self.add(int(pid), int(stamp) / 1e9)
         return self.stretches
 
