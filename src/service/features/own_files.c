@@ -6,8 +6,7 @@ enum { US_PER_MS = 1000 };
 
 void own_files_begin_work(struct own_files *f)
 {
-    if (f->age == OWN_FILES_NONE)
-        f->age = OWN_FILES_NEWEST;
+    f->age = OWN_FILES_NEWEST;
 }
 
 void own_files_see_own_record(struct own_files *f, int64_t renew_us)

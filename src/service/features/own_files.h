@@ -2,6 +2,7 @@
  * pure functions.
  *
  *   NONE --- its worker starts ---> NEWEST --- another candidate's worker has been healthy ---> OLD
+ *                                     ^------- its worker starts, as with a read-only root -------+
  *
  * The note of the revisions (wire/revisions.h) has the time at which a worker was last healthy. That is the timestamp of a record, and
  * timestamps grow. So a time after that of our last record is another worker's, whatever the clocks say, and even if we have missed its

@@ -14,7 +14,6 @@ enum { S = 1000, HEALTHY_MS = 10 * S, LONG_MS = 400 * S };
 
 #define READINESS " --readiness-probe {\"exec\":{\"command\":[\"p\"]},\"periodSeconds\":1}"
 
-/* On the stage, the first copy wins a race. So the first leader, `a`, is the last copy. */
 static struct stage stage;
 static struct copy *const b = &stage.copies[0], *const c = &stage.copies[1], *const next = &stage.copies[2], *const a = &stage.copies[3];
 
@@ -38,14 +37,16 @@ static bool has_restarted(const struct copy *copy)
     return !copy->runs && copy->exit_code == 0 && (copy->remarks & ELECTOR_DROPS_OLD_FILES);
 }
 
-/* `a` leads, and `b` stands by. */
+/* `a` leads, and `b` stands by. On the stage, the oldest process wins a race, so that is `b`. */
 static void begin(const char *options_of_a, const char *options_of_b)
 {
     stage = (struct stage){ .about = options_of_a };
     stage_open(&stage);
+    b->is_cut_from_server = true;
+    start(b, "b", "one", options_of_b);
     start(a, "a", "one", options_of_a);
     stage_run(&stage, S);
-    start(b, "b", "one", options_of_b);
+    b->is_cut_from_server = false;
     stage_run(&stage, HEALTHY_MS);
     assert_true(works(a));
 }
