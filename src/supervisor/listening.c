@@ -55,11 +55,21 @@ static bool has_trap(uint64_t caught, int signal)
     return has(caught, SIGINT) && has(caught, SIGTERM) && !has(caught, SIGVTALRM);
 }
 
-/* A program blocks all signals for a moment while it starts a process or a thread. One that listens has no reason to block SEGV. */
+static bool sleeps(int proc_fd, pid_t pid)
+{
+    char file[FILE_NAME_MAX], status[TEXT_MAX]; /* the state is in its first lines */
+    proc_read(proc_fd, file_of(pid, "status", file), status, sizeof status);
+    return strstr(status, "\nState:\tS") != NULL;
+}
+
+/* A program blocks all signals, even SEGV, for a moment while it starts a process or a thread. It does not sleep in that moment, unlike one
+ * that leaves all signals to another thread. */
 static bool blocks(int proc_fd, pid_t pid, int signal)
 {
     uint64_t blocked = mask_of(proc_fd, pid, "\nSigBlk:");
-    return has(blocked, signal) && !has(blocked, SIGSEGV);
+    if (!has(blocked, signal))
+        return false;
+    return !has(blocked, SIGSEGV) || (sleeps(proc_fd, pid) && has(mask_of(proc_fd, pid, "\nSigBlk:"), signal));
 }
 
 /* While a program such as tini is in sigtimedwait(2), the signals that it waits for are unblocked. They are the call's first argument. */

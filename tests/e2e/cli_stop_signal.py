@@ -7,13 +7,14 @@ import sys
 import pytest
 import yaml
 from e2e.cli_inject import IMAGE, call, inject, refusal
-from e2e.cli_inject_behaviour import deployment
+from e2e.cli_inject_behaviour import deployment, probe
 from e2e.cli_world import LEASEHOLD, LONG_FOR_RESIGN, PATIENCE, Workers
 from support.candidate import run_command
 from support.process import wait_for, whole_lines
 
 VARIABLE = "LEASEHOLD_STOP_SIGNAL"
 HOOK = ["help", "--learn-stop-signal"]
+PROBE = "--readiness-probe=" + json.dumps(probe("true"))  # a worker that is starting gets no signal that would kill it
 
 
 # ---- inject ----
@@ -65,9 +66,9 @@ def test_a_releaser_that_would_ignore_the_signal_gets_no_hook():
 
 # ---- the Pod ----
 
-# The first argument says how it listens for the signals that the others name. It notes the first one.
+# The first argument says how it listens for the signals that the others name, or else for all. It notes the first one.
 WORKER = """
-import os, signal, sys, time
+import os, signal, sys, threading, time
 how, numbers = sys.argv[1], [signal.Signals["SIG" + name] for name in sys.argv[2:]]
 def note(number, frame=None):
     open("log", "a").write(signal.Signals(number).name[3:] + "\\n")
@@ -77,12 +78,16 @@ if how == "handles":
     for number in numbers:
         signal.signal(number, note)
 else:
-    signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals() if how == "forks" else numbers)
+    signal.pthread_sigmask(signal.SIG_BLOCK, numbers or signal.valid_signals())
 open("log", "a").write(f"{os.getpid()}\\n")
 if how == "waits":
     note(signal.sigwait(numbers))
+if how == "delegates":
+    threading.Thread(target=lambda: note(signal.sigwait({signal.SIGQUIT, signal.SIGTERM}))).start()
+    time.sleep(600)
 while not signal.sigpending() - {signal.SIGCONT}:
-    time.sleep(0.02)
+    if how != "spins":
+        time.sleep(0.02)
 note(min(signal.sigpending() - {signal.SIGCONT}))
 """
 
@@ -122,8 +127,8 @@ class Pod(Workers):
         return wait_for(lambda: whole_lines(self.folder / "releaser"), "the releaser's explanation")[0]
 
     def start(self, worker, *flags):
-        words = run_command(LEASEHOLD, "g", "a", self.folder, *LONG_FOR_RESIGN, f"--local-lock={self.lock}", "--drain-timeout=10m", *flags,
-                            worker=worker)
+        words = run_command(LEASEHOLD, "g", "a", self.folder, *LONG_FOR_RESIGN, f"--local-lock={self.lock}", "--drain-timeout=10m", PROBE,
+                            *flags, worker=worker)
         return self.start_candidate("a", ["env", "--default-signal", *words], cwd=self.folder, start_new_session=True).process
 
     def await_line(self, index):
@@ -135,6 +140,8 @@ class Pod(Workers):
         pid = self.await_line(0)
         if "waits" in worker:
             wait_for(lambda: "sigtimedwait" in pathlib.Path(f"/proc/{pid}/wchan").read_text(), "the worker to wait")
+        if "delegates" in worker:
+            wait_for(lambda: "nanosleep" in pathlib.Path(f"/proc/{pid}/wchan").read_text(), "the worker to sleep")
         self.spawn(LEASEHOLD, "resign", "g")
         return self.await_line(1)
 
@@ -181,7 +188,10 @@ class Worker(Pod):
         self.assertEqual(self.signal_in_handover(signal.SIGQUIT, program("blocks", "QUIT", "TERM")), "QUIT")
 
     def test_the_mask_of_a_fork_does_not_count(self):
-        self.assertEqual(self.signal_in_handover(signal.SIGQUIT, program("forks")), "TERM")
+        self.assertEqual(self.signal_in_handover(signal.SIGQUIT, program("spins")), "TERM")
+
+    def test_a_program_that_leaves_all_signals_to_a_thread_listens(self):
+        self.assertEqual(self.signal_in_handover(signal.SIGQUIT, program("delegates")), "QUIT")
 
     def test_an_awaited_signal_counts(self):
         self.assertEqual(self.signal_in_handover(signal.SIGQUIT, program("waits", "QUIT", "TERM")), "QUIT")
