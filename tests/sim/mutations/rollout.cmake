@@ -6,9 +6,10 @@ endforeach()
 
 # These are caught by the lives of a cluster.
 foreach(name counts_old_proof retries_failed_trial superseded_goes_first ignores_other_containers
-    steps_back_at_one_slot overtakes_old_leader hides_brief_failure failed_ties_with_proven failed_leads_after_outage)
+    steps_back_at_one_slot overtakes_old_leader hides_brief_failure failed_leads_after_outage)
   trace_mutation(rollout_${name} run lives)
 endforeach()
+trace_mutation(rollout_failed_ties_with_proven run files)
 
 # The wait of a Pod that yields, while requests fail.
 foreach(name yields_for_ever misses_short_outage misses_slow_outage ignores_few_failures writes_before_it_yields

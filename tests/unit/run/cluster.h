@@ -66,6 +66,7 @@ struct cluster {
     struct stage stage;
     int replicas, surge, groups, healthy_after_ms;
     bool has_label, has_other_container, has_startup_probe, outlives, is_warm, announces, has_writable_root;
+    bool has_short_lease; /* of 15 s, by a short time to stop */
     struct node nodes[NODES];
 
     char words[COMMAND_LINE_MAX / 2]; /* for `run`, without the revision */

@@ -332,6 +332,28 @@ static void without_the_previous_leader_another_pod_leads_a_second_later(void **
     assert_true(works(b));
 }
 
+/* Both yield, and the failed Pod would win a race. */
+static void a_replaced_revision_goes_before_a_failed_one(void **state)
+{
+    (void)state;
+    stage = (struct stage){ .seed = 0 };
+    stage_open(&stage);
+    c->is_cut_from_server = c->program.is_never_ready = true;
+    start(c, "c", "three", READINESS);
+    start(a, "a", "one", "");
+    a->elector.rollout.settings.drops_old_files = c->elector.rollout.settings.drops_old_files = false;
+    stage_run(&stage, HEALTHY_MS);
+    release_good_version();
+    c->is_cut_from_server = false;
+    stage_run(&stage, LONG_MS);
+    assert_true(works(next) && c->keeper.starts == 1);
+
+    copy_terminate(next);
+    stage_run(&stage, HEALTHY_MS);
+    assert_true(works(a));
+    assert_int_equal(c->keeper.starts, 1);
+}
+
 static void a_crash_of_a_proven_leader_delays_no_standby(void **state)
 {
     (void)state;
@@ -363,6 +385,7 @@ int main(void)
         STORY(the_previous_leader_follows_a_lost_trial),
         STORY(an_earlier_leader_does_not_go_first),
         STORY(without_the_previous_leader_another_pod_leads_a_second_later),
+        STORY(a_replaced_revision_goes_before_a_failed_one),
         STORY(a_crash_of_a_proven_leader_delays_no_standby),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -366,10 +366,11 @@ static void end_well(void)
         continue;
 }
 
-static void live(unsigned seed)
+static void live(unsigned seed, bool has_short_lease)
 {
     unsigned random = seed * 2654435761U; /* rand_r() begins alike for similar seeds */
     life = (struct life){ .cluster.stage = { .seed = seed, .random = random }, .may_strike = true };
+    k->has_short_lease = has_short_lease;
     choose_settings();
     cluster_open(k);
     promises_open(&life.promises, k, counts);
@@ -395,7 +396,7 @@ static void live_from(unsigned first)
     long broken = 0, seconds = 0;
     memset(counts, 0, sizeof counts);
     for (unsigned seed = first; seed < first + lives; seed++) {
-        live(seed);
+        live(seed, false);
         broken += life.promises.is_broken;
         seconds += k->stage.now_ms / SECOND;
     }
@@ -467,7 +468,7 @@ static void rare_lives_keep_them_too(void **state)
     };
     (void)state;
     for (size_t i = 0; i < sizeof seeds / sizeof *seeds; i++) {
-        live(seeds[i]);
+        live(seeds[i], true);
         assert_false(life.promises.is_broken);
     }
 }
@@ -500,6 +501,7 @@ static void a_tried_version_leaves_the_slot_of_a_lost_leader(void **state)
     (void)state;
     for (unsigned seed = 1; seed <= 4; seed++) {
         life = (struct life){ .cluster = { .stage.seed = seed, .replicas = 3, .surge = 3, .groups = 2, .healthy_after_ms = 18 * SECOND } };
+        k->has_short_lease = true;
         k->has_label = k->has_other_container = true; /* so the new Pods watch for a while before their trial */
         cluster_open(k);
         promises_open(&life.promises, k, counts);
