@@ -45,8 +45,18 @@ class Pod:
         self.install(installer, image)
         self.sidecar = self.start_sidecar(sidecar)
         self.container, = spec["containers"]
-        self.run = self.start(self.container, *alone())  # as PID 1, so that the sidecar knows that the worker ends with it
-        w.ends.callback(self.run.kill)  # unshare ignores TERM
+        self.run = self.start_container()
+
+    def start_container(self) -> subprocess.Popen[bytes]:
+        run = self.start(self.container, *alone())  # as PID 1, so that the sidecar knows that the worker ends with it
+        self.w.ends.callback(run.kill)  # unshare ignores TERM
+        return run
+
+    def has_worked_twice(self) -> bool:
+        """A former leader exits before it leads again, to get a new container."""
+        if self.run.poll() is not None:
+            self.run = self.start_container()
+        return len(self.stamps.read()) == 2
 
     def install(self, installer: Any, image: Version) -> None:
         """The image has the binary as /leasehold, which is its ENTRYPOINT. A `command` is searched in the container's PATH, and is argv[0]."""
@@ -124,7 +134,7 @@ def play(new: Version, tool: Version, image: Version, converts_again: bool, kind
             pods.append(Pod(w, pod_of(applied[f"{kind}/app"]), name, version))
             pods[-1].serves(applied["Service/app"])
         kill_at_one_blow(pods[1].run.pid)
-        wait_for(lambda: len(pods[0].stamps.read()) == 2, "the first Pod to work again")
+        wait_for(pods[0].has_worked_twice, "the first Pod to work again")
         pods[0].serves(objects["Service/app"])
 
         assert all(pod.sidecar.poll() is None for pod in pods), "a sidecar has ended"
