@@ -173,6 +173,9 @@ void preflight_replace_documents(struct inject *j)
     json_t *rules = tree_get(inject_find_nearby(j, "Role", json_string_value(in_conversion)), "rules");
     const char *account = choose_account(j, objects, name, json_string_value(in_conversion));
 
+    TREE_EACH (rule, rules) /* `doctor` tries the label on its own Pod */
+        if (tree_find(tree_get(rule, "resources"), "", "pods") && tree_get(rule, "resourceNames"))
+            tree_set(rule, "resourceNames", json_pack("[O]", name));
     json_object_set(add_object(j, objects, RBAC "/v1", "Role", name), "rules", rules);
     inject_bind(add_object(j, objects, RBAC "/v1", "RoleBinding", name), json_string_value(name), account);
 

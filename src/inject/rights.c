@@ -9,6 +9,10 @@
 #define NO_ROOM_FOR_TOKEN "with most images no Pod starts, since the token belongs below the read-only volume at %s: "
 
 enum { TOKEN_LIFE_S = 3607 }; /* that of the automatic token; the server extends only tokens with this value */
+enum {
+    SPARE_PODS = 10,       /* `kubectl scale` does not change the Role, so it names more Pods than the StatefulSet has */
+    NAMED_PODS_MAX = 1000, /* the Role of a larger StatefulSet names none, so that it fits into an annotation of kubectl */
+};
 
 static long wave_of(json_t *object)
 {
@@ -124,13 +128,12 @@ static void provide_token(struct inject *j, const char *account_name)
         return;
 
     check_room_for_token(j, j->container);
-    if (choice && !tree_is_true(choice, "")) {
+    bool may_lack_token = choice ? !tree_is_true(choice, "") : !account; /* an account outside of the input may switch it off */
+    if (may_lack_token) {
         project_token(j);
         return;
     }
 
-    if (!choice && !account) /* the account may switch it off */
-        tree_set(j->pod, automount, json_true());
     TREE_EACH (other, tree_get(j->pod, "initContainers")) /* Kubernetes gives the token to all containers */
         check_room_for_token(j, other);
     TREE_EACH (other, tree_get(j->pod, "containers"))
@@ -146,6 +149,20 @@ static void allow(json_t *rules, const char *group, const char *resource, json_t
         rules, json_pack("{s[s] s[s] sO* so}", "apiGroups", group, "resources", resource, "resourceNames", names, "verbs", verbs));
 }
 
+/* Returns a new array, or NULL if the names are not known. The running Pods count, since they may lead until they have ended. */
+static json_t *name_own_pods(const struct inject *j)
+{
+    json_int_t planned = inject_planned_replicas(j), running = running_replicas(j->request->running.workload);
+    json_int_t count = (planned > running ? planned : running) + SPARE_PODS;
+    if (!tree_is(j->workload, "kind", "StatefulSet") || count > NAMED_PODS_MAX)
+        return NULL;
+
+    json_t *names = json_array();
+    for (json_int_t i = 0; i < count; i++)
+        json_array_append_new(names, json_sprintf("%s-%lld", j->name, inject_first_ordinal(j) + i));
+    return names;
+}
+
 static json_t *make_rules(struct inject *j, const struct inject_needs *needs)
 {
     const char *group = needs->locks_are_configmaps ? "" : "coordination.k8s.io";
@@ -159,8 +176,11 @@ static json_t *make_rules(struct inject *j, const struct inject_needs *needs)
         allow(rules, "", "pods", NULL, json_pack("[ss]", "list", "watch"));
     if (needs->writes_events)
         allow(rules, "", "events", NULL, json_pack("[s]", "create"));
-    if (!tree_is(j->options, "--label-pod", ""))
-        allow(rules, "", "pods", NULL, json_pack("[s]", "patch"));
+    if (!tree_is(j->options, "--label-pod", "")) {
+        json_t *pods = name_own_pods(j); /* a patch can replace the image of a Pod */
+        allow(rules, "", "pods", pods, json_pack("[s]", "patch"));
+        json_decref(pods);
+    }
     return rules;
 }
 
