@@ -1,6 +1,6 @@
 # For `leasehold inject`: rejects updates that would start a worker without a lock beside another worker (docs/reference/inject.md). It needs
 # Kubernetes 1.30 or newer, and an administrator of the cluster must apply it. It looks only at workloads that `inject` has wrapped, before or
-# after the update, and at their Services.
+# after the update, and at their Services. The last policy limits the Role that `inject` adds. Nothing here needs editing.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -139,15 +139,17 @@ spec:
     expression: variables.was.all(k, k in variables.labels && variables.labels[k] == variables.was[k])
   - name: reachesAll
     expression: variables.is.all(k, k in variables.labels && variables.labels[k] == variables.is[k])
-  # WORKLOAD/STRATEGY/REPLICAS, from `leasehold inject`.
+  # WORKLOAD/STRATEGY/REPLICAS, from `leasehold inject`. A first step that leaves the label to the second step adds /one-pod.
   - name: rollout
     expression: object.metadata.?annotations[?'leasehold.dev/rollout'].orValue('').split('/')
+  - name: removesStandbys
+    expression: variables.rollout[0] == params.metadata.name && variables.rollout[?3].orValue('') == 'one-pod'
   - name: wraps
     expression: size(variables.command) == 0 && variables.rollout[0] == params.metadata.name && variables.reachedAll && !variables.reachesAll
   - name: isFirstStep
     expression: variables.rollout[1] == 'Recreate' && (int(variables.rollout[2]) <= 1 || int(variables.rollout[2]) <= params.spec.replicas)
   validations:
-  - expression: "!(variables.reachedLeader && variables.reachesAll)"
+  - expression: "!(variables.reachedLeader && variables.reachesAll) || variables.removesStandbys"
     reason: Forbidden
     messageExpression: >-
       'this Service would also reach the standbys of ' + params.metadata.name +
@@ -203,15 +205,17 @@ spec:
     expression: variables.was.all(k, k in variables.labels && variables.labels[k] == variables.was[k])
   - name: reachesAll
     expression: variables.is.all(k, k in variables.labels && variables.labels[k] == variables.is[k])
-  # WORKLOAD/STRATEGY/REPLICAS, from `leasehold inject`.
+  # WORKLOAD/STRATEGY/REPLICAS, from `leasehold inject`. A first step that leaves the label to the second step adds /one-pod.
   - name: rollout
     expression: object.metadata.?annotations[?'leasehold.dev/rollout'].orValue('').split('/')
+  - name: removesStandbys
+    expression: variables.rollout[0] == params.metadata.name && variables.rollout[?3].orValue('') == 'one-pod'
   - name: wraps
     expression: size(variables.command) == 0 && variables.rollout[0] == params.metadata.name && variables.reachedAll && !variables.reachesAll
   - name: isFirstStep
     expression: params.spec.replicas <= 1 && int(variables.rollout[2]) <= 1
   validations:
-  - expression: "!(variables.reachedLeader && variables.reachesAll)"
+  - expression: "!(variables.reachedLeader && variables.reachesAll) || variables.removesStandbys"
     reason: Forbidden
     messageExpression: >-
       'this Service would also reach the standbys of ' + params.metadata.name +
@@ -229,4 +233,74 @@ metadata:
 spec:
   policyName: leasehold-stay-wrapped-statefulset-services
   paramRef: {selector: {}, parameterNotFoundAction: Allow}
+  validationActions: [Deny]
+---
+# The Role of `leasehold inject` may patch Pods, and RBAC cannot name the Pods of a Deployment. With this policy, a Pod may change only its
+# own leader's label and deletion cost, and remove that label from other Pods of its account.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: leasehold-own-patches
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - {apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [UPDATE]}
+  matchConditions:
+  # RBAC names only one of the Roles that allow a patch. An account that may also get the Pod has another Role, and may need its own patches.
+  - name: allowed-by-inject
+    expression: >-
+      request.userInfo.username.startsWith('system:serviceaccount:') &&
+      authorizer.requestResource.check('patch').reason().matches(' of Role "[^"]+-leasehold(-preflight)?" ') &&
+      !authorizer.requestResource.check('get').allowed()
+  variables:
+  - name: isOfAccount
+    expression: request.userInfo.username == 'system:serviceaccount:' + request.namespace + ':' + oldObject.spec.?serviceAccountName.orValue('')
+  # A token from a Secret names no Pod, so it stands for all Pods of its account.
+  - name: isOwn
+    expression: request.userInfo.?extra[?'authentication.kubernetes.io/pod-name'].orValue([request.name]) == [request.name]
+  # A webhook may have moved the command into the args.
+  - name: options
+    expression: >-
+      oldObject.spec.containers.map(c, (c.?command.orValue([]) + c.?args.orValue([])).filter(word, word.startsWith('--label-pod=')))
+  - name: oldLabels
+    expression: oldObject.metadata.?labels.orValue({})
+  - name: labels
+    expression: object.metadata.?labels.orValue({})
+  - name: setLabels
+    expression: variables.labels.filter(k, variables.labels[?k] != variables.oldLabels[?k])
+  - name: removedLabels
+    expression: variables.oldLabels.filter(k, !(k in variables.labels))
+  - name: oldAnnotations
+    expression: oldObject.metadata.?annotations.orValue({})
+  - name: annotations
+    expression: object.metadata.?annotations.orValue({})
+  - name: changedAnnotations
+    expression: >-
+      variables.annotations.filter(k, variables.annotations[?k] != variables.oldAnnotations[?k]) +
+      variables.oldAnnotations.filter(k, !(k in variables.annotations))
+  # The answer to a patch has the whole Pod. So a patch that changes nothing passes only for the caller's own Pod.
+  - name: onlyRemovesLabels
+    expression: size(variables.removedLabels) > 0 && size(variables.setLabels) + size(variables.changedAnnotations) == 0
+  validations:
+  - expression: variables.isOfAccount && (variables.isOwn || variables.onlyRemovesLabels)
+    reason: Forbidden
+    message: Leasehold's Role may only change the Pod in which it runs, and remove the leader's label from other Pods of its account
+  - expression: >-
+      variables.setLabels.all(k, variables.options.exists(words, '--label-pod=' + k + '=' + variables.labels[k] in words)) &&
+      variables.removedLabels.all(k, variables.options.exists(words, words.exists(word, word.startsWith('--label-pod=' + k + '=')))) &&
+      variables.changedAnnotations.all(k, k == 'controller.kubernetes.io/pod-deletion-cost') &&
+      object.spec == oldObject.spec &&
+      object.metadata.?finalizers == oldObject.metadata.?finalizers &&
+      object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences &&
+      object.metadata.?generateName == oldObject.metadata.?generateName
+    reason: Forbidden
+    message: Leasehold's Role may only change the label of --label-pod, and the deletion cost
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: leasehold-own-patches
+spec:
+  policyName: leasehold-own-patches
   validationActions: [Deny]

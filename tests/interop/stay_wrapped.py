@@ -139,7 +139,7 @@ def without_installer_command(output):
 
 def test_the_policies_for_services_agree():
     documents = [re.sub(r"(?m)^ *#.*\n|isFirstStep\n.*", "", text) for text in POLICY.read_text().split("---\n")]
-    assert [text.replace("Deployment", "StatefulSet").replace("deployment", "statefulset") for text in documents[2:4]] == documents[4:]
+    assert [text.replace("Deployment", "StatefulSet").replace("deployment", "statefulset") for text in documents[2:4]] == documents[4:6]
 
 
 # ---- kubectl --------------------------------------------------------------------------------------------------------
