@@ -38,7 +38,9 @@ class Pod:
             (self.folder / volume["name"]).mkdir(parents=True)
             if "secret" in volume:
                 (self.folder / volume["name"] / "key").write_text("0123456789abcdef")
-        self.stamps = Stamps(w.folder / f"{name}.stamps")
+        self.stamps_file = w.folder / f"{name}.stamps"
+        self.stamps = Stamps(self.stamps_file)
+        self.earlier: list[Any] = []
         w.put_pod(name)
 
         installer, sidecar = spec["initContainers"]
@@ -55,8 +57,13 @@ class Pod:
     def has_worked_twice(self) -> bool:
         """A former leader exits before it leads again, to get a new container."""
         if self.run.poll() is not None:
-            self.run = self.start_container()
-        return len(self.stamps.read()) == 2
+            self.earlier += self.stamps.read()  # the next worker can have the same pid, so it needs a new file
+            self.stamps_file.unlink(missing_ok=True)
+            self.stamps, self.run = Stamps(self.stamps_file), self.start_container()
+        return len(self.work()) == 2
+
+    def work(self) -> list[Any]:
+        return [*self.earlier, *self.stamps.read()]
 
     def install(self, installer: Any, image: Version) -> None:
         """The image has the binary as /leasehold, which is its ENTRYPOINT. A `command` is searched in the container's PATH, and is argv[0]."""
@@ -138,7 +145,7 @@ def play(new: Version, tool: Version, image: Version, converts_again: bool, kind
         pods[0].serves(objects["Service/app"])
 
         assert all(pod.sidecar.poll() is None for pod in pods), "a sidecar has ended"
-        assert overlap([(first, last) for pod in pods for _, first, last, _ in pod.stamps.read()]) == 0.0, "two workers lived at once"
+        assert overlap([(first, last) for pod in pods for _, first, last, _ in pod.work()]) == 0.0, "two workers lived at once"
         complaints = re.findall(r".*(?:forbid|LEASEHOLD_).*", (w.folder / "log").read_text())
         assert not complaints, complaints
 
