@@ -4,6 +4,7 @@
 
 #include "base/dns.h"
 #include "inject/internal.h"
+#include "inject/risks.h"
 #include "inject/running.h"
 
 #define NO_ROOM_FOR_TOKEN "with most images no Pod starts, since the token belongs below the read-only volume at %s: "
@@ -48,9 +49,25 @@ static bool configures_default_account(const struct inject *j)
     return inject_find_nearby(j, "ServiceAccount", "default") != NULL;
 }
 
+static const char *account_of(json_t *pod)
+{
+    return tree_text(pod, tree_is(pod, "serviceAccountName", "") ? "serviceAccount" : "serviceAccountName");
+}
+
 const char *inject_account_of(const struct inject *j)
 {
-    return tree_text(j->pod, tree_is(j->pod, "serviceAccountName", "") ? "serviceAccount" : "serviceAccountName");
+    return account_of(j->pod);
+}
+
+/* The first step binds the Role, so this risk has begun in a converted workload even without standbys. */
+static void report_default_account(struct inject *j, const char *role)
+{
+    const char *before = account_of(inject_pods_of(j->converted).spec);
+    bool has_begun = j->converted && (!before[0] || strcmp(before, "default") == 0);
+    risks_report(j, RISK_DEFAULT_ACCOUNT, has_begun,
+                 "all Pods with the service account default get the Role %s: give %s an account of its own "
+                 "(docs/reference/inject.md#change-the-service-account); if you trust all these Pods",
+                 role, j->name);
 }
 
 static const char *choose_account(struct inject *j, const char *own_name)
@@ -245,8 +262,7 @@ void inject_grant_rights(struct inject *j, const struct inject_needs *needs)
 
     const char *account = choose_account(j, name);
     if (strcmp(account, "default") == 0)
-        inject_warn(j, INJECT_COST, "all Pods with the service account default get the Role %s: if you can, give %s an account of its own",
-                    name, j->name);
+        report_default_account(j, name);
     if (!j->was_wrapped)
         provide_token(j, account);
 

@@ -20,6 +20,8 @@ bool running_may_work(json_t *pod);
 bool running_selects(json_t *workload, json_t *object);
 
 /* These take a workload or a Pod. */
+/* Returns NULL if `object` is not wrapped. */
+json_t *running_wrapped_container(json_t *object);
 /* Returns a new array of the words between `leasehold run` and "--". It is empty if `object` is not wrapped. */
 json_t *running_arguments(json_t *object);
 /* Returns the last value of the option in such words, or NULL. */

@@ -15,19 +15,23 @@ static bool is_writable_and_persistent(json_t *volume)
     return false;
 }
 
-static bool holds_data(const struct inject *j, const char *name)
+json_t *inject_data_volumes(json_t *workload)
 {
-    /* A template replaces the Pod's volume of the same name. */
-    return tree_find(tree_get(j->workload, "spec.volumeClaimTemplates"), "metadata.name", name) ||
-           is_writable_and_persistent(tree_find(tree_get(j->pod, "volumes"), "name", name));
+    json_t *names = json_object();
+    TREE_EACH (volume, tree_get(workload, "spec.template.spec.volumes"))
+        if (is_writable_and_persistent(volume))
+            json_object_set_new_nocheck(names, tree_text(volume, "name"), json_true());
+    TREE_EACH (template, tree_get(workload, "spec.volumeClaimTemplates")) /* it replaces the Pod's volume of the same name */
+        json_object_set_new_nocheck(names, tree_text(template, "metadata.name"), json_true());
+    return names;
 }
 
-bool inject_writes_data(const struct inject *j, json_t *container)
+bool inject_writes_data(json_t *data_volumes, json_t *container)
 {
     static const char *const lists[] = { "volumeMounts", "volumeDevices" };
     for (size_t i = 0; i < sizeof lists / sizeof *lists; i++)
         TREE_EACH (use, tree_get(container, lists[i]))
-            if (!tree_is_true(use, "readOnly") && holds_data(j, tree_text(use, "name")))
+            if (!tree_is_true(use, "readOnly") && json_object_get(data_volumes, tree_text(use, "name")))
                 return true;
     return false;
 }

@@ -92,6 +92,7 @@ static int read_request(const struct arguments *a, struct inject_request *r)
     r->workload = a->values[FLAG_WORKLOAD];
     r->container = a->values[FLAG_CONTAINER];
     r->resources = a->values[FLAG_RESOURCES];
+    r->accept = a->values[FLAG_ACCEPT];
     if (a->values[FLAG_RECREATE])
         r->recreate = INJECT_RECREATE_YES;
     else if (a->switched_off[FLAG_RECREATE])

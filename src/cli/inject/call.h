@@ -16,6 +16,7 @@ enum {
     FLAG_NO_SIDECAR,
     FLAG_SHARED,
     FLAG_RESOURCES,
+    FLAG_ACCEPT,
     FLAG_LIVE,
     INJECT_FLAGS
 };

@@ -9,6 +9,8 @@
 #include "settings/locks.h"
 #include "settings/stop_time.h"
 
+_Static_assert((int)INJECT_LONG_STOP_S == (int)STOP_TIME_RESERVE_MAX_S, "the risk begins where the lease stops growing");
+
 /* ---- what `run` needs ---- */
 
 static void need_lock(struct inject_needs *needs, const struct run_config *c, const char *group)

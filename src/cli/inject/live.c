@@ -256,7 +256,8 @@ static int print_step(const struct call *call, const struct cluster_client *c, c
     }
     messages_print_result(call->arguments, &made);
 
-    if (made.code != EXIT_OK && json_array_size(f->input->refusals) == 0)
+    bool depends_on_step = json_array_size(f->input->refusals) == 0 && inject_refused_risks(&made.result) == 0;
+    if (made.code != EXIT_OK && depends_on_step)
         cli_log("inject", "this refusal is for the %s step, which the cluster needs now; if you know better, omit --live",
                 step.replicas ? "second" : "first");
     conversion_free(&made);

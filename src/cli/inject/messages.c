@@ -19,7 +19,7 @@ static void print_notes(const struct arguments *a, const struct conversion *c)
         cli_log(a->command->name, "using the image %s; give --image for another one", j->request->default_image);
     if (!j->request->is_preflight)
         cli_log(a->command->name, "%s", c->failover);
-    if (c->short_stop[0])
+    if (c->short_stop[0] && !j->names_long_stop)
         cli_log(a->command->name, "warning: %s", c->short_stop);
     TREE_EACH (warning, j->warnings)
         cli_log(a->command->name, "warning: %s", tree_text(warning, ""));
@@ -76,6 +76,9 @@ static void print_refusals(const struct inject *j, const struct arguments *a)
 {
     TREE_EACH (refusal, j->refusals)
         cli_log(a->command->name, "%s", tree_text(refusal, ""));
+    if (inject_refused_risks(j) + (j->request->accept != NULL) > 1)
+        cli_log(a->command->name, "to accept several risks, join their names by commas in one --accept");
+
     bool can_try_again = j->run || json_object_size(j->changes) > 0;
     if (json_array_size(j->refusals) == 0 || !can_try_again)
         return;

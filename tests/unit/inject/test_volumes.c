@@ -82,11 +82,19 @@ static void plan_example(struct example e)
     plan(input);
 }
 
+static bool writes_data(void)
+{
+    json_t *data_volumes = inject_data_volumes(last.workload);
+    bool writes = inject_writes_data(data_volumes, last.container);
+    json_decref(data_volumes);
+    return writes;
+}
+
 /* The output never depends on it. */
 #define EXPECT_DATA(writes, ...)                                                                                                           \
     do {                                                                                                                                   \
         plan_example((struct example){ __VA_ARGS__ });                                                                                     \
-        assert_int_equal(inject_writes_data(&last, last.container), writes);                                                               \
+        assert_int_equal(writes_data(), writes);                                                                                           \
         assert_string_equal(finish(), ABSENT);                                                                                             \
     } while (0)
 
@@ -128,9 +136,9 @@ static void a_claim_template_replaces_a_volume(void **state)
 {
     (void)state;
     plan_example((struct example){ .container = MOUNT, .volume = "emptyDir: {}" });
-    assert_false(inject_writes_data(&last, last.container));
+    assert_false(writes_data());
     tree_set(last.workload, "spec.volumeClaimTemplates", json_pack("[{s{ss}}]", "metadata", "name", "v"));
-    assert_true(inject_writes_data(&last, last.container));
+    assert_true(writes_data());
 }
 
 /* Without the variable, the image of 0.1.14 kills a save after 0.3 s. */

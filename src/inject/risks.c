@@ -1,0 +1,139 @@
+#include "inject/risks.h"
+
+#include <stdarg.h>
+
+#include "base/append.h"
+#include "base/message.h"
+#include "base/words.h"
+#include "inject/internal.h"
+#include "inject/running.h"
+
+#define MARK "leasehold.dev/accept"
+#define SEPARATORS ", "
+
+enum { REFUSALS_PER_RISK_MAX = 10 }; /* so that the list of refusals has room for all risks */
+_Static_assert(INJECT_MESSAGES_MAX / INJECT_RISKS >= REFUSALS_PER_RISK_MAX, "each risk is named");
+
+static const char *const names[INJECT_RISKS] = {
+    [RISK_STATEFUL_SET] = "stateful-set",
+    [RISK_EMPTY_DIR] = "empty-dir",
+    [RISK_INIT_CONTAINERS] = "init-containers",
+    [RISK_OTHER_CONTAINERS] = "other-containers",
+    [RISK_HOST_PATH] = "host-path",
+    [RISK_HEADLESS_SERVICE] = "headless-service",
+    [RISK_MISSING_SERVICE] = "missing-service",
+    [RISK_DEFAULT_ACCOUNT] = "default-account",
+    [RISK_LONG_STOP] = "long-stop",
+};
+
+/* ---- what the user has accepted ---- */
+
+/* Returns INJECT_RISKS if the first `size` bytes of `text` are no name. */
+static size_t find_risk(const char *text, size_t size)
+{
+    size_t risk = 0;
+    while (risk < INJECT_RISKS && !(strlen(names[risk]) == size && words_begin_with(text, names[risk])))
+        risk++;
+    return risk;
+}
+
+/* Returns false if a name is unknown. */
+static bool accept_names(struct inject *j, const char *list)
+{
+    bool knows_all = true;
+    for (list += strspn(list, SEPARATORS); *list; list += strspn(list, SEPARATORS)) {
+        size_t size = strcspn(list, SEPARATORS), risk = find_risk(list, size);
+        if (risk < INJECT_RISKS)
+            j->risks[risk].is_accepted = true;
+        else
+            knows_all = false;
+        list += size;
+    }
+    return knows_all;
+}
+
+static void read_accepted(struct inject *j)
+{
+    char all[MESSAGE_MAX] = "", accepted[MESSAGE_MAX] = "";
+    bool knows_all = !j->request->accept || accept_names(j, j->request->accept);
+    accept_names(j, tree_annotation(j->workload, MARK)); /* a later version may have written further names */
+    accept_names(j, tree_annotation(j->request->running.workload, MARK));
+
+    for (size_t risk = 0; risk < INJECT_RISKS; risk++) {
+        append_item(all, sizeof all, names[risk]);
+        if (j->risks[risk].is_accepted)
+            append_text(accepted, sizeof accepted, "%s%s", accepted[0] ? "," : "", names[risk]);
+    }
+    if (!knows_all)
+        inject_refuse(j, "--accept=%s has an unknown name: choose from %s", j->request->accept, all);
+    if (accepted[0])
+        tree_annotate(j->workload, MARK, json_string(accepted));
+}
+
+/* ---- before and after the update ---- */
+
+static void find_converted(struct inject *j)
+{
+    json_t *workload = j->request->running.workload ? j->request->running.workload : j->original;
+    j->converted = running_is_wrapped(workload) ? workload : NULL;
+    j->with_standbys = running_replicas(j->converted) != 1 ? j->converted : NULL;
+}
+
+/* The messages of the second step come too late in a pipe to kubectl, so the first step has them, too. `preflight` judges both steps. */
+static bool leads_to_standbys(const struct inject *j)
+{
+    const struct inject_request *r = j->request;
+    if (r->replicas || r->cluster)
+        return r->replicas > 1;
+    if (r->final_replicas)
+        return r->final_replicas > 1;
+    return !j->was_wrapped && !running_is_wrapped(r->running.workload) && !inject_is_limited_to_one_pod(j);
+}
+
+void risks_prepare(struct inject *j)
+{
+    read_accepted(j);
+    find_converted(j);
+    j->leads_to_standbys = leads_to_standbys(j);
+}
+
+/* With --live, --replicas counts in the first step, too. A converted workload that is scaled to 0 does not show how many Pods it will get.
+ */
+static bool asks_for_standbys(const struct inject *j)
+{
+    int replicas = j->request->final_replicas ? j->request->final_replicas : inject_planned_replicas(j);
+    return replicas > 1 || j->request->replicas > 1 || (replicas == 0 && j->with_standbys);
+}
+
+/* ---- refusal or warning ---- */
+
+bool risks_report(struct inject *j, enum inject_risk risk, bool has_begun, const char *format, ...)
+{
+    bool harms = risk == RISK_DEFAULT_ACCOUNT || asks_for_standbys(j); /* the first step binds the Role */
+    if (j->risks[risk].is_accepted)
+        return true;
+    if (j->request->step == INJECT_UNDECIDED) /* the cluster may have accepted the risk, or have it already */
+        return false;
+    if (!harms && !j->leads_to_standbys)
+        return false;
+
+    char text[INJECT_MESSAGE_MAX];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(text, sizeof text, format, arguments); /* NOLINT(clang-analyzer-valist.Uninitialized) */
+    va_end(arguments);
+
+    if (!harms || has_begun)
+        inject_warn(j, risk == RISK_STATEFUL_SET ? INJECT_POD_NAME : INJECT_LOSS, "%s, give --accept=%s", text, names[risk]);
+    else if (j->risks[risk].refusals++ < REFUSALS_PER_RISK_MAX)
+        inject_refuse(j, "%s, give --accept=%s", text, names[risk]);
+    return true;
+}
+
+size_t inject_refused_risks(const struct inject *j)
+{
+    size_t count = 0;
+    for (size_t risk = 0; risk < INJECT_RISKS; risk++)
+        count += j->risks[risk].refusals > 0;
+    return count;
+}
