@@ -70,6 +70,12 @@ static void report_default_account(struct inject *j, const char *role)
                  role, j->name);
 }
 
+bool inject_replaces_default_account(const struct inject *j)
+{
+    json_t *pod = inject_pods_of(j->original).spec;
+    return inject_account_of(j)[0] && tree_is(pod, "serviceAccountName", "") && tree_is(pod, "serviceAccount", "");
+}
+
 static const char *choose_account(struct inject *j, const char *own_name)
 {
     const char *named = inject_account_of(j);
@@ -139,6 +145,9 @@ static void check_room_for_token(struct inject *j, json_t *container)
 static void provide_token(struct inject *j, const char *account_name)
 {
     static const char automount[] = "automountServiceAccountToken";
+    if (json_is_false(tree_get(j->request->running.default_account, automount)) && !tree_get(j->pod, automount))
+        tree_set(j->pod, automount, json_false()); /* the new account would give the token to all containers */
+
     json_t *account = inject_find_nearby(j, "ServiceAccount", account_name);
     json_t *choice = tree_get(tree_get(j->pod, automount) ? j->pod : account, automount);
     if (tree_find(tree_get(j->container, "volumeMounts"), "mountPath", TOKEN_FOLDER))

@@ -1,0 +1,107 @@
+"""What `inject` grants, and when `--live` changes a selector. tests/interop/own_patches.py and stay_wrapped.py have the real server."""
+import pytest
+from e2e.live_world import LABELS, SERVICE, WEB, command_of, of_kind, open_namespace, step, thing, workload
+
+GOAL = "--replicas=3"
+SELECTS_LEADER = {**LABELS, "leasehold.dev/leader": "true"}
+AUTOMOUNT = "automountServiceAccountToken"
+
+
+@pytest.fixture
+def here(tmp_path):
+    with open_namespace(tmp_path) as namespace:
+        yield namespace
+
+
+# ---- the token ----
+
+
+def with_token(objects, account_mounts):
+    """The containers that get the token. The field of the Pod overrides that of the account."""
+    pod = of_kind("Deployment", objects)["spec"]["template"]["spec"]
+    return {one["name"] for one in pod["containers"] + pod["initContainers"]
+            if pod.get(AUTOMOUNT, account_mounts) or any(mount["mountPath"].endswith("/serviceaccount") for mount in one.get("volumeMounts", []))}
+
+
+def test_an_account_outside_of_the_input_decides_for_the_other_containers(here):
+    output = here.offline([workload(pod={"serviceAccountName": "theirs", "initContainers": [{"name": "setup", "image": "setup"}]})])
+    assert with_token(output, account_mounts=False) == {"web", "leasehold-release"}
+    assert "setup" in with_token(output, account_mounts=True)
+
+
+@pytest.mark.parametrize(("account", "pod", "has_token"), [({AUTOMOUNT: False}, {}, False), ({AUTOMOUNT: False}, {AUTOMOUNT: True}, True), ({}, {}, True)])
+def test_the_new_account_gives_no_token_that_the_default_account_withheld(here, account, pod, has_token):
+    web = workload(pod={**pod, "initContainers": [{"name": "setup", "image": "setup"}]})
+    here.run(web)
+    here.server.add(thing("ServiceAccount", "default", **account))
+    containers = with_token(step(here, [web])[0], account_mounts=True)
+    assert {"web", "leasehold-release"} <= containers
+    assert ("setup" in containers) == has_token
+
+
+# ---- the Role of a StatefulSet ----
+
+
+def named_pods(objects):
+    return next(rule for rule in of_kind("Role", objects)["rules"] if rule["verbs"] == ["patch"]).get("resourceNames")
+
+
+def stateful_set(**spec):
+    return workload("StatefulSet", {"annotations": {"leasehold.dev/accept": "stateful-set"}}, **spec)
+
+
+@pytest.mark.parametrize(("start", "replicas", "numbers"), [(0, 3, range(13)), (5, 3, range(5, 18)), (0, 990, range(1000))])
+def test_the_role_names_the_pods_and_ten_more(here, start, replicas, numbers):
+    output = here.offline([SERVICE, stateful_set(ordinals={"start": start})], f"--replicas={replicas}")
+    assert named_pods(output) == [f"web-{number}" for number in numbers]
+
+
+def test_too_many_or_random_names_are_not_listed(here):
+    assert named_pods(here.offline([SERVICE, stateful_set()], "--replicas=991")) is None
+    assert named_pods(here.offline([SERVICE, WEB], GOAL)) is None
+
+
+def test_the_role_names_the_pods_that_an_update_removes(here):
+    here.run(of_kind("StatefulSet", here.offline([SERVICE, stateful_set()], "--replicas=20")))
+    assert "web-19" in named_pods(step(here, [SERVICE, stateful_set()], GOAL)[0])
+
+
+# ---- the selector ----
+
+
+def selector(objects):
+    return of_kind("Service", objects)["spec"]["selector"]
+
+
+def apply(here, output):
+    here.run(of_kind("Deployment", output))
+    here.server.add(of_kind("Service", output))
+
+
+def test_the_selector_changes_only_in_the_second_step(here):
+    apply(here, [WEB, SERVICE])
+    first = step(here, [WEB, SERVICE], GOAL)[0]
+    assert selector(first) == LABELS
+    assert "--label-pod=leasehold.dev/leader=true" in command_of(first), "the second step changes the Service before the Pods"
+    assert selector(step(here, here.offline([WEB, SERVICE]))[0]) == LABELS
+
+    apply(here, first)
+    assert selector(step(here, [WEB, SERVICE])[0]) == LABELS
+    second = step(here, [WEB, SERVICE], GOAL)[0]
+    assert selector(second) == SELECTS_LEADER
+    assert "one-pod" not in str(second)
+
+
+def test_a_selector_keeps_the_label_that_it_has(here):
+    apply(here, here.offline([WEB, SERVICE]))
+    assert selector(step(here, [WEB, SERVICE])[0]) == SELECTS_LEADER
+
+
+@pytest.mark.parametrize("names_replicas", [True, False])
+def test_a_first_step_with_several_pods_selects_the_leader(here, names_replicas):
+    web = workload(replicas=2)
+    apply(here, [web, SERVICE])
+    if not names_replicas:
+        web = workload()
+        del web["spec"]["replicas"]
+    assert selector(step(here, [web, SERVICE])[0]) == SELECTS_LEADER
