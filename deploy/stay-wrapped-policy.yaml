@@ -257,12 +257,19 @@ spec:
   - name: isOfAccount
     expression: request.userInfo.username == 'system:serviceaccount:' + request.namespace + ':' + oldObject.spec.?serviceAccountName.orValue('')
   # A token from a Secret names no Pod, so it stands for all Pods of its account.
+  - name: caller
+    expression: request.userInfo.?extra[?'authentication.kubernetes.io/pod-name'].orValue([])
   - name: isOwn
-    expression: request.userInfo.?extra[?'authentication.kubernetes.io/pod-name'].orValue([request.name]) == [request.name]
+    expression: variables.caller == [request.name] || size(variables.caller) == 0
   # A webhook may have moved the command into the args.
   - name: options
     expression: >-
       oldObject.spec.containers.map(c, (c.?command.orValue([]) + c.?args.orValue([])).filter(word, word.startsWith('--label-pod=')))
+  # A Role by hand can have such a name, too. Its Pod may get the label from a variable or from the library, so any label of its own passes.
+  - name: hasOwnSetup
+    expression: >-
+      variables.caller == [request.name] &&
+      !oldObject.spec.containers.exists(c, '/.leasehold/bin/leasehold' in c.?command.orValue([]) + c.?args.orValue([]))
   - name: oldLabels
     expression: oldObject.metadata.?labels.orValue({})
   - name: labels
@@ -279,6 +286,10 @@ spec:
     expression: >-
       variables.annotations.filter(k, variables.annotations[?k] != variables.oldAnnotations[?k]) +
       variables.oldAnnotations.filter(k, !(k in variables.annotations))
+  - name: changesOnlyLeaderLabel
+    expression: >-
+      variables.setLabels.all(k, variables.options.exists(words, '--label-pod=' + k + '=' + variables.labels[k] in words)) &&
+      variables.removedLabels.all(k, variables.options.exists(words, words.exists(word, word.startsWith('--label-pod=' + k + '='))))
   # The answer to a patch has the whole Pod. So a patch that changes nothing passes only for the caller's own Pod.
   - name: onlyRemovesLabels
     expression: size(variables.removedLabels) > 0 && size(variables.setLabels) + size(variables.changedAnnotations) == 0
@@ -287,8 +298,7 @@ spec:
     reason: Forbidden
     message: Leasehold's Role may only change the Pod in which it runs, and remove the leader's label from other Pods of its account
   - expression: >-
-      variables.setLabels.all(k, variables.options.exists(words, '--label-pod=' + k + '=' + variables.labels[k] in words)) &&
-      variables.removedLabels.all(k, variables.options.exists(words, words.exists(word, word.startsWith('--label-pod=' + k + '=')))) &&
+      (variables.changesOnlyLeaderLabel || variables.hasOwnSetup) &&
       variables.changedAnnotations.all(k, k == 'controller.kubernetes.io/pod-deletion-cost') &&
       object.spec == oldObject.spec &&
       object.metadata.?finalizers == oldObject.metadata.?finalizers &&

@@ -44,7 +44,7 @@ build() { # PROGRAM FOLDER PACKAGE [LDFLAGS [FLAG]]
 # kube-apiserver takes longer to build than all others together, and each older kubectl has modules of its own.
 install() { # PROGRAM
     case $1 in
-    kube-apiserver) [ "$server" = "$packaged" ] && package=kubernetes-server=$server || return 1 ;;
+    kube-apiserver) [ "$server" != "$from_source" ] && package=kubernetes-server=$server || return 1 ;;
     kubectl-1.29) package=kubernetes-client=1.29.4 ;;
     kubectl-1.33) package=kubernetes-client=1.33.4 ;;
     *) return 1 ;;
@@ -57,6 +57,7 @@ install() { # PROGRAM
 }
 
 packaged=1.34.3
+oldest=1.30.3 # the first with admission policies; it is packaged, too
 from_source=$(version_of k8s.io/kubernetes kubernetes/v1.37.mod)
 kubectl=$(version_of k8s.io/kubernetes kubernetes/go.mod)
 etcd=$(version_of go.etcd.io/etcd/server/v3 etcd/go.mod)
@@ -68,7 +69,10 @@ folder_of() { # VERSION
 }
 
 server=${KUBERNETES:-$packaged}
-[ "$server" = "$packaged" ] || [ "$server" = "$from_source" ] || fail "KUBERNETES is '$server': choose $packaged or $from_source"
+case $server in
+"$oldest" | "$packaged" | "$from_source") ;;
+*) fail "KUBERNETES is '$server': choose $oldest, $packaged or $from_source" ;;
+esac
 if [ -z "${KUBERNETES:-}" ] && [ ! -x "$(folder_of "$packaged")/kube-apiserver" ] && ! command -v micromamba >/dev/null; then
     echo "build-server: using kube-apiserver $from_source, since $packaged needs micromamba" >&2
     server=$from_source

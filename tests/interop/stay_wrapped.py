@@ -175,6 +175,13 @@ def test_a_skipped_first_step_is_rejected(app):
     app.convert()
 
 
+def test_a_rejected_first_step_leaves_the_selector(server):
+    app = App(server, "Deployment")
+    app.kubectl("apply", "--server-side", "-f", "-", stdin=app.original)
+    first = app.inject(app.original, "--live", f"--kubeconfig={server.kubeconfig()}", f"--namespace={app.namespace}", "--replicas=3")
+    app.rejects(lambda: app.kubectl("apply", "--server-side", "-f", "-", stdin=first), "rollingUpdate: Forbidden")
+
+
 def test_the_first_step_of_a_deployment_recreates_and_adds_no_replicas(server):
     app = App(server, "Deployment")
     app.apply(app.scaled(2))
@@ -392,6 +399,24 @@ def test_a_release_stays_usable(chart):
     chart.upgrade()
     assert "leasehold" not in app.kubectl("get", f"{app.workload}", "service/web", "-o", "yaml") + app.kubectl("get", "roles,rolebindings,serviceaccounts")
     chart.helm("uninstall", "web")
+
+
+def test_a_rollback_to_the_first_step_passes(chart):
+    """With --live, that step has the selector of the original."""
+    app = chart.app
+    live = "--live", f"--kubeconfig={app.server.kubeconfig()}", f"--namespace={app.namespace}"
+    chart.upgrade()
+    chart.inject(*live)
+    assert app.selector() == {"app": "web"}
+    chart.inject("--replicas=3")
+    wait_for(app.is_protected, "the policy to see the workload", 60)
+
+    chart.helm("rollback", "web", "2")
+    selector, spec, _ = app.state()
+    assert (selector, spec["replicas"]) == ({"app": "web"}, 1)
+
+    chart.inject("--replicas=3")
+    app.rejects(lambda: chart.helm("rollback", "web", "1"), UNWRAPS, STANDBYS)
 
 
 @pytest.mark.parametrize(("helm", "account"), [("helm3", "web-leasehold"), ("helm4", "own")])

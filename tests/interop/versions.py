@@ -6,6 +6,7 @@ import subprocess
 
 from interop.realserver import HERE, REPOSITORY, programs
 
+OLDEST = "1.30.3"
 DEFAULT, NEWEST = "1.34.3", "1.37.3"
 
 
@@ -26,7 +27,7 @@ def test_the_server_has_the_chosen_version():
     version = subprocess.check_output([folder / "kube-apiserver", "--version"], text=True).strip().removeprefix("Kubernetes v")
     assert f"-{version}-" in folder.name
     assert version == (os.environ.get("KUBERNETES") or version)
-    assert version in (DEFAULT, NEWEST)
+    assert version in (OLDEST, DEFAULT, NEWEST)
 
 
 def test_the_manual_names_both():
@@ -35,7 +36,7 @@ def test_the_manual_names_both():
 
 def test_another_version_is_rejected(tmp_path):
     done = without_micromamba(tmp_path, "etcd", "1.36.3")
-    assert (done.returncode, done.stderr) == (1, f"build-server: KUBERNETES is '1.36.3': choose {DEFAULT} or {NEWEST}\n")
+    assert (done.returncode, done.stderr) == (1, f"build-server: KUBERNETES is '1.36.3': choose {OLDEST}, {DEFAULT} or {NEWEST}\n")
 
 
 def test_the_fallback_is_named(tmp_path):

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cli/doctor/examination.h"
+#include "inject/preflight.h"
 #include "roster/leader_pod.h"
 #include "settings/identity.h"
 #include "wire/notice.h"
@@ -44,6 +45,19 @@ static struct doctor_write try_label(struct examination *x, const struct own_pod
     return result;
 }
 
+/* Only a request of the account itself shows this, and a namespace's admin may not read policies. */
+static void examine_role(struct examination *x, const struct own_pod *pod)
+{
+    char reason[STATUS_MESSAGE_MAX + 1];
+    struct doctor_rights any_pod = { .count = 1, .list = { { .verb = "patch", .api_group = "", .resource = "pods", .name = "" } } };
+    gather_reviews(x, &any_pod, reason, sizeof reason);
+
+    struct doctor_role role = { .names_pods = any_pod.list[0].answer == DOCTOR_DENIED };
+    if (!role.names_pods)
+        role.write = try_label(x, pod, PREFLIGHT_LABEL, "trial", reason);
+    doctor_judge_role(&role, x->report);
+}
+
 void gather_label(struct examination *x)
 {
     struct own_pod pod;
@@ -57,4 +71,6 @@ void gather_label(struct examination *x)
     if (trial.write.by_admission && x->run->pid)
         trial.denies_candidate = try_label(x, &pod, key, NULL, other_reason).by_admission;
     doctor_judge_label(&trial, x->report);
+    if (trial.is_preflight && trial.write.status == 200)
+        examine_role(x, &pod);
 }
