@@ -42,7 +42,7 @@ def play(w: World, old: Version, version: Version, case: Case) -> str:
 
     with NamespaceServer(functools.partial(parse_body, w)) as server:
         if case.has_workload:
-            server.add({**workload, "status": {"replicas": 1, "updatedReplicas": 1}},
+            server.add({**workload, "status": {"replicas": 1, "updatedReplicas": 1, "availableReplicas": 1}},
                        {"kind": "Pod", "metadata": metadata, "spec": pod_of(workload), "status": {"phase": "Running"}})
         if not case.may_list_pods:
             forbid_listing_pods(server)

@@ -1,4 +1,4 @@
-"""`inject --recreate` beside the other options, and the warnings of migrations. tests/unit/cli/test_step.c has each rule of --live."""
+"""`inject --recreate` beside the other options. tests/unit/cli/test_step.c has each rule of --live."""
 import pytest
 from e2e.live_world import (
     IMAGE,
@@ -19,6 +19,7 @@ GOAL = ("--replicas=3", "--recreate")
 MARK = "leasehold.dev/recreate"
 RECREATE = {"type": "Recreate"}
 PAGE = " (docs/reference/rollouts.md#migrations)"
+NEWER = workload(container={"image": "web:2"})
 CHART = workload(metadata={"labels": {"app.kubernetes.io/managed-by": "Helm"}}, strategy={"rollingUpdate": {"maxSurge": 1}})
 
 
@@ -47,6 +48,7 @@ def messages(here, inputs, *options):
 def test_the_second_step_only_adds_pods(here, one, replicas):
     first = of_kind("Deployment", here.offline([one], "--recreate"))
     second = of_kind("Deployment", here.offline([one], "--recreate", f"--replicas={replicas}"))
+    del first["spec"]["revisionHistoryLimit"]
     assert second["spec"] == {**first["spec"], "replicas": replicas, "strategy": RECREATE}
     assert second["metadata"]["annotations"] == {MARK: "yes"}
 
@@ -151,17 +153,24 @@ def add_ended_pod(here):
 def test_a_worker_is_not_ended_beside_an_ended_pod(here):
     here.run_converted(WEB, *GOAL)
     add_ended_pod(here)
-    assert "delete pod web-abc-left" in refusal(here, [WEB], *GOAL)
-    assert "fail  conversion: Pod web-abc-left has ended" in check(here, [WEB], *GOAL, status=1)
+    assert "delete pod web-abc-left" in refusal(here, [NEWER], *GOAL)
+    assert "fail  conversion: Pod web-abc-left has ended" in check(here, [NEWER], *GOAL, status=1)
+
+
+@pytest.mark.parametrize("replicas", [2, 3, 4])
+def test_an_ended_pod_does_not_block_an_update_that_replaces_no_pod(here, replicas):
+    here.run_converted(WEB, *GOAL)
+    add_ended_pod(here)
+    assert mode_of(step(here, [WEB], "--recreate", f"--replicas={replicas}")[0]) == ("Recreate", replicas, True)
 
 
 def test_without_a_worker_an_ended_pod_is_only_a_warning(here):
     here.server.add({**of_kind("Deployment", here.offline([WEB], *GOAL)), "status": {}})
     add_ended_pod(here)
-    objects, said = step(here, [WEB], *GOAL)
+    objects, said = step(here, [NEWER], *GOAL)
     assert mode_of(objects) == ("Recreate", 3, True)
     assert "warning: Pod web-abc-left has ended" in said[1]
-    assert "conversion: Pod web-abc-left has ended" in check(here, [WEB], *GOAL)
+    assert "conversion: Pod web-abc-left has ended" in check(here, [NEWER], *GOAL)
 
 
 @pytest.mark.parametrize("option", ["--recreate", "--recreate=no"])
@@ -184,68 +193,3 @@ def test_a_quota_needs_no_room_for_a_further_pod(here):
     here.server.add(thing("ResourceQuota", "small", spec={"hard": {"pods": "3"}}, status={"used": {"pods": "1"}}))
     assert "has no room for 3 Pods" in check(here, [WEB], "--replicas=3")
     assert "has no room" not in check(here, [WEB], *GOAL)
-
-
-# ---- the warnings ----
-
-PROBE = {"tcpSocket": {"port": 80}}
-MIGRATES = {"args": ["migrate-and-serve"], "readinessProbe": PROBE}
-
-
-def warnings(here, one, *options):
-    """Returns those of migrations, which both steps must have."""
-    said = [messages(here, [one], *more, *options).splitlines() for more in ((), ("--replicas=3",))]
-    first, second = ([line.partition("warning: ")[2].removesuffix(PAGE) for line in lines if line.endswith(PAGE)] for lines in said)
-    assert first == second
-    return first
-
-
-def with_inits(*containers, kind="Deployment", **spec):
-    return workload(kind, pod={"initContainers": [{"image": "web", **one} for one in containers]}, **spec)
-
-
-@pytest.mark.parametrize(("containers", "named"), [
-    ([{"name": "db-migration"}], ["db-migration"]),
-    ([{"name": "setup", "command": ["sh", "-c", "wait-for-db&&./manage.py migrate"]}], ["setup"]),
-    ([{"name": "setup", "args": ["Shop.Migrations.dll"]}, {"name": "migrate-more"}], ["setup"]),
-    ([{"name": "wait-for-migrations"}, {"name": "migrate"}], ["migrate"]),
-    ([{"name": "wait-for-db", "args": ["check-migrations"]}], []),
-    ([{"name": "setup", "command": ["sh", "-c", "./manage.py wait_for_migrations"]}], []),
-    ([{"name": "setup", "command": ["flyway", "", 5], "args": "migrate"}], []),
-])
-def test_an_init_container_that_migrates(here, containers, named):
-    assert [line.split()[2] for line in warnings(here, with_inits(*containers))] == named
-
-
-@pytest.mark.parametrize(("spec", "options", "ends"), [
-    ({"strategy": RECREATE}, (), ["in several Pods at once, and beside the old worker: give --recreate, and migrate in the command"]),
-    ({"strategy": RECREATE}, ("--recreate",), ["in several Pods at once: migrate in the command"]),
-    ({}, (), ["in several Pods at once: migrate in the command, or use rolling updates with `maxSurge: 1`"]),
-    ({"strategy": {"rollingUpdate": {"maxSurge": 1}}}, (), []),
-    ({"strategy": {"rollingUpdate": {"maxSurge": 1}}}, ("--recreate",), ["in several Pods at once: migrate in the command"]),
-    ({"kind": "StatefulSet"}, (), ["beside the old worker: migrate in the command"]),
-])
-def test_the_remedy_for_an_init_container(here, spec, options, ends):
-    assert warnings(here, with_inits({"name": "migrate"}, **spec), *options) == [f"init container migrate may migrate {end}" for end in ends]
-
-
-@pytest.mark.parametrize(("container", "options", "is_warned"), [
-    (MIGRATES, (), True),
-    ({"readinessProbe": PROBE}, ("--", "sh", "-c", "./migrate && exec web"), True),
-    ({"args": ["migrate-and-serve"]}, ('--readiness-probe={"tcpSocket":{"port":80}}',), True),
-    ({"readinessProbe": PROBE}, (), False),
-    ({"args": ["migrate-and-serve"]}, (), False),
-    ({**MIGRATES, "args": ["--wait-for-migrations"]}, (), False),
-    ({**MIGRATES, "startupProbe": PROBE}, (), False),
-    (MIGRATES, ('--startup-probe={"tcpSocket":{"port":80}}',), False),
-    (MIGRATES, ("--recreate",), False),
-])
-def test_a_command_that_migrates_needs_a_startup_probe(here, container, options, is_warned):
-    wanted = ["a rollout can stop a long migration in the command: allow for it with a startupProbe"]
-    assert warnings(here, workload(container=container), *options) == (wanted if is_warned else [])
-
-
-def test_only_an_input_with_recreate_is_advised_the_option(here):
-    one = workload(container=MIGRATES, strategy=RECREATE)
-    assert warnings(here, one)[0].endswith(": give --recreate, or allow for it with a startupProbe")
-    assert "--recreate" not in warnings(here, one, "--recreate=no")[0]

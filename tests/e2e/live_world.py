@@ -67,7 +67,7 @@ class Namespace:
     def run(self, one):
         """Puts the workload into the cluster, as after a complete rollout."""
         replicas = one["spec"]["replicas"]
-        self.server.add({**one, "status": {"replicas": replicas, "updatedReplicas": replicas}})
+        self.server.add({**one, "status": {"replicas": replicas, "updatedReplicas": replicas, "availableReplicas": replicas}})
         self.server.add(*(pod_of(one, f"web-abc-{i}") for i in range(replicas)))
 
     def run_converted(self, one, *options):

@@ -69,8 +69,10 @@ def convert(release: Release) -> None:
 def mistakes(release: Release) -> None:
     """deploy/stay-wrapped-policy.yaml rejects them, and the Service keeps its leader."""
     leader, since = release.serving(), now()
-    attempts: list[Callable[[], object]] = [lambda: release.place.kubectl("rollout", "undo", f"deployment/{NAME}", "--to-revision=1"),
-                                            lambda: release.helm("rollback", NAME, "1"), lambda: release.upgrade("1")]
+    templates = release.place.kubectl("get", "replicasets", "-o", "jsonpath={range .items[*]}{.spec.template.spec}{'\\n'}{end}")
+    ensure(all("/.leasehold/" in one for one in templates.splitlines()), "`rollout undo` can reach a version without Leasehold")
+
+    attempts: list[Callable[[], object]] = [lambda: release.helm("rollback", NAME, "1"), lambda: release.upgrade("1")]
     for attempt in attempts:
         try:
             attempt()

@@ -103,8 +103,7 @@ class HelmReader(Reader):
         super().__init__(place)
         self.page = AdminsPage(place, "docs/helm.md", helm_version=3)
         with_helm3, _, _ = self.page.fences("Convert the release", "sh")
-        for_a_chart_with_a_command = edited(with_helm3, "--post-renderer-args=-- --post-renderer-args=reports-worker", "")
-        self.command = edited(for_a_chart_with_a_command, "=--live", "=--live --post-renderer-args=--recreate")
+        self.command = edited(with_helm3, "--post-renderer-args=-- --post-renderer-args=reports-worker", "")  # the chart has a command
 
     def write(self, version: int) -> None:
         super().write(version)

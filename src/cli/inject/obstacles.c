@@ -7,6 +7,7 @@
 #include "base/time_text.h"
 #include "cli/inject/lock.h"
 #include "inject/running.h"
+#include "inject/template.h"
 #include "inject/tree.h"
 
 #define CHOOSE_YOURSELF "omit --live and choose the step yourself (docs/reference/inject.md#without-the-cluster)"
@@ -159,8 +160,8 @@ static bool is_leftover(const struct step_facts *f, json_t *pod)
     return running_has_ended(pod);
 }
 
-/* Recreate starts no new Pod while an old one is left. It waits without end for a Pod on a lost node, and up to 10 minutes for a Pod that
- * has ended. `update` names the rollout in the cause. */
+/* Recreate starts no new Pod while an old one is left. It waits without end for a Pod on a lost node, and up to progressDeadlineSeconds
+ * for a Pod that has ended. The source of Kubernetes 1.37.3 no longer has the second wait. `update` names the rollout in the cause. */
 static bool has_leftover(const struct step_facts *f, const char *update, struct step *s)
 {
     char command[MESSAGE_MAX];
@@ -202,12 +203,24 @@ static bool may_have_worker(const struct step_facts *f)
     return false;
 }
 
-/* With --recreate, each release has the same wait. But if a broken release has left no working Pod, there is no worker to lose, and this
- * update may be the rollback. Then it only sets the warning. */
-static bool release_waits_for_leftover(const struct step_facts *f, struct step *s)
+/* Two ReplicaSets have Pods. A Deployment that has Recreate has Pods in only one. */
+static bool is_in_rolling_update(const struct situation *now)
 {
+    return now->state == WORKLOAD_ROLLING && situation_is_in_rollout(now) && now->running_replicas > 0;
+}
+
+static bool replaces_pods(const struct situation *now)
+{
+    return is_in_rolling_update(now) || !template_is_kept(now->facts->running.workload, now->facts->input->workload);
+}
+
+/* If Recreate stays, each release has the same wait. But if a broken release has left no working Pod, there is no worker to lose, and this
+ * update may be the rollback. Then it only sets the warning. */
+static bool release_waits_for_leftover(const struct situation *now, struct step *s)
+{
+    const struct step_facts *f = now->facts;
     static const char update[] = "a rollout with Recreate";
-    if (step_output_replicas(s) == 0)
+    if (step_output_replicas(s) == 0 || !replaces_pods(now))
         return false;
     if (may_have_worker(f))
         return has_leftover(f, update, s);
@@ -218,14 +231,26 @@ static bool release_waits_for_leftover(const struct step_facts *f, struct step *
     return false;
 }
 
-/* A rolling update is under way, so two ReplicaSets have Pods. If --recreate comes together with another number of Pods, Kubernetes cannot
- * scale both, and stops the rollout for good. A Deployment that has Recreate already has Pods in only one ReplicaSet. */
+/* If the new version has failed, only the old Pods work. The input may have had Recreate all along, so only the option shows that the user
+ * wants to end them. */
+static bool switch_ends_old_pods(const struct situation *now, struct step *s)
+{
+    const struct inject *input = now->facts->input;
+    if (!is_in_rolling_update(now) || input->request->recreate == INJECT_RECREATE_YES)
+        return false;
+
+    set_cause(s, "%s is in a rolling update, and the input's strategy would end its old Pods, which may be the only ones that work",
+              input->name);
+    set_remedy(s, "finish or undo that rollout, or give --recreate=no until one has succeeded; --recreate ends the old Pods now");
+    return true;
+}
+
+/* If Recreate comes together with another number of Pods, Kubernetes cannot scale both ReplicaSets, and stops the rollout for good. */
 static bool switch_freezes_rollout(const struct situation *now, struct step *s)
 {
     const struct step_facts *f = now->facts;
     int running = now->running_replicas, wanted = step_output_replicas(s);
-    bool has_two_replica_sets = now->state == WORKLOAD_ROLLING && situation_is_in_rollout(now) && running > 0;
-    if (!has_two_replica_sets || wanted == running)
+    if (!is_in_rolling_update(now) || wanted == running)
         return false;
 
     set_cause(s, "%s is in a rollout, which --recreate would freeze together with another number of replicas", f->input->name);
@@ -277,7 +302,7 @@ static bool is_unsafe(const struct situation *now, struct step *s)
     if (must_replace_pods && (replaces_no_pod(f, s) || waits_for_leftover(now, s)))
         return true;
     if (is_converted && now->recreates)
-        return switch_freezes_rollout(now, s) || release_waits_for_leftover(f, s);
+        return switch_ends_old_pods(now, s) || switch_freezes_rollout(now, s) || release_waits_for_leftover(now, s);
     return false;
 }
 

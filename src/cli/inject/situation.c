@@ -57,11 +57,11 @@ static enum workload_state classify(json_t *workload, bool has_or_gets_recreate)
     if (rolls(workload))
         return WORKLOAD_ROLLING;
 
-    /* With --recreate, both steps have the same strategy. So only the standbys distinguish them. */
+    /* If Recreate stays, both steps have the same strategy. So only the standbys distinguish them. */
     return has_or_gets_recreate && running_replicas(workload) > 1 ? WORKLOAD_RECREATING : WORKLOAD_FIRST_STEP;
 }
 
-/* With --recreate, the output of the first step can have several Pods, too. So such an input counts only if it adds standbys. */
+/* If Recreate stays, the output of the first step can have several Pods, too. So such an input counts only if it adds standbys. */
 static bool is_second_step(json_t *input, int running)
 {
     int wanted = running_replicas(input);

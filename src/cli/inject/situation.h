@@ -27,7 +27,7 @@ enum workload_state {
     WORKLOAD_PLAIN,
     WORKLOAD_FIRST_STEP, /* a Deployment with Recreate, or a StatefulSet with at most one Pod */
     WORKLOAD_ROLLING,    /* a new Pod can start before all old ones have ended */
-    WORKLOAD_RECREATING, /* a Deployment with Recreate and several Pods, which has or gets --recreate */
+    WORKLOAD_RECREATING, /* a Deployment with Recreate and several Pods, which keeps or gets that strategy for good */
     WORKLOAD_STATES
 };
 
@@ -46,8 +46,8 @@ struct situation {
     enum wish wish;
     int running_replicas; /* of the workload in the cluster; 1 if it is absent */
     bool is_stateful_set;
-    bool recreates;               /* the output has --recreate */
-    bool has_or_gets_recreate;    /* the output or the running workload has --recreate */
+    bool recreates;               /* the output keeps Recreate with standbys */
+    bool has_or_gets_recreate;    /* the output or the running workload does */
     const char *pod_without_lock; /* the name of a Pod that may work beside the leader, or NULL */
     bool may_work_without_lock;   /* there is such a Pod, or the workload's status allows that its controller creates one */
 };

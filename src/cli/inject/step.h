@@ -5,7 +5,7 @@
  *   converted with one Pod or Recreate, but without proof     the first step again
  *   converted, with proof                                     the second step; without --replicas, the step that it has
  *
- * The proof is that each Pod of the workload has the lock. With --recreate, the second step has Recreate, too, so each release meets
+ * The proof is that each Pod of the workload has the lock. If the second step has Recreate, too, each release meets
  * the obstacles of that strategy.
  *
  * Not here: what the cluster shows (situation.h), what makes a step unsafe (obstacles.h), and what the input alone forbids (src/inject). */

@@ -1,4 +1,4 @@
-# The rules of `inject --live` for --recreate.
+# The rules of `inject --live` for Recreate, and for the history.
 trace_mutation(recreate_is_forgotten cli step)
 trace_mutation(recreate_never_ends cli step)
 trace_mutation(recreate_by_annotation_alone cli step)
@@ -15,4 +15,8 @@ trace_mutation(recreate_blocks_the_way_back cli step)
 trace_mutation(recreate_counts_crashed_pods cli step)
 trace_mutation(recreate_waits_in_silence cli step)
 trace_mutation(recreate_doubts_the_lock cli step)
+trace_mutation(recreate_of_the_input_is_lost cli step)
+trace_mutation(recreate_ends_a_failed_rollout cli step)
+trace_mutation(recreate_overlooks_old_pods cli step)
+cli_mutation(history_returns_too_early inject_strategy limit_stays_0)
 cli_mutation(recreate_is_kept_in_silence inject_recreate forgotten_option_is_kept)

@@ -42,6 +42,7 @@ struct example {
     enum inject_recreate recreate;
     const char *workload, *pods; /* of the cluster */
     bool hides_pods, lacks_namespace;
+    bool keeps_template; /* the workload has the template of the output */
 };
 
 static json_t *parse(const char *before, const char *text, const char *after)
@@ -104,6 +105,8 @@ static void decide(struct example e, char ret[MESSAGE_MAX])
                             .now_us = 1, /* just after the time in OVERDUE */
                             .running.workload = parse("value: ", e.workload, ""),
                             .running.pods = e.hides_pods ? NULL : parse("value: [", e.pods, "]") };
+    if (e.keeps_template)
+        tree_set(f.running.workload, "spec.template", json_incref(tree_get(input.workload, "spec.template")));
     step_decide(&f, &step);
     ret[0] = '\0';
     if (step.safety == STEP_SAFE)
@@ -530,6 +533,40 @@ static void a_release_ends_no_worker_beside_a_leftover(void **state)
     EXPECT(SECOND, .replicas = 3, .workload = DEPLOYMENT(RECREATE, LOCKED), .pods = POD(LOCKED) "," ENDED);
 }
 
+static void a_leftover_delays_only_an_update_that_replaces_pods(void **state)
+{
+    (void)state;
+    static const char running[] = MARKED(THREE, LOCKED);
+    EXPECT(SECOND_MARKED, .workload = running, .pods = POD(LOCKED) "," ENDED, .keeps_template = true);
+    EXPECT(SECOND_MARKED, YES, .workload = DEPLOYMENT(THREE, LOCKED), .pods = POD(LOCKED) "," ENDED, .keeps_template = true);
+    EXPECT("unsafe: " HAS_ENDED, YES, .workload = STUCK(THREE), .pods = POD(LOCKED) "," ENDED, .keeps_template = true);
+}
+
+static void the_strategy_of_the_input_decides(void **state)
+{
+    (void)state;
+    static const char input[] = DEPLOYMENT(RECREATE "replicas: 1, ", PLAIN);
+    static const char by_input[] =
+        WORKLOAD("Deployment", "app, annotations: {leasehold.dev/recreate: input}", RECREATE THREE BY_LABEL, LOCKED, ROLLED_OUT);
+    EXPECT(FIRST_MARKED, .input = input, .replicas = 3, .workload = input);
+    EXPECT(SECOND_MARKED, .input = input, .replicas = 3, .workload = DEPLOYMENT(RECREATE, LOCKED));
+    EXPECT(SECOND_MARKED, .input = input, .workload = DEPLOYMENT(THREE, LOCKED));
+    EXPECT(SECOND_MARKED, .input = by_input, .workload = by_input);
+    EXPECT(SECOND, .workload = by_input);
+    EXPECT(SECOND, NO, .input = input, .workload = by_input);
+}
+
+static void the_input_ends_no_old_pods_of_a_rollout(void **state)
+{
+    (void)state;
+    static const char input[] = DEPLOYMENT(RECREATE "replicas: 1, ", PLAIN);
+    EXPECT("unsafe: app is in a rolling update, and the input's strategy", .input = input, .replicas = 3, .workload = STUCK(THREE));
+    EXPECT("unsafe: app is in a rolling update", .input = input, .workload = STUCK(THREE));
+    EXPECT(SECOND, NO, .input = input, .workload = STUCK(THREE));
+    EXPECT(SECOND_MARKED, YES, .input = input, .workload = STUCK(THREE));
+    EXPECT(SECOND_MARKED, .input = input, .workload = STUCK(RECREATE THREE));
+}
+
 static void without_a_worker_the_way_back_is_open(void **state)
 {
     (void)state;
@@ -569,6 +606,9 @@ int main(void)
         cmocka_unit_test(a_quick_second_release_is_no_first_step),
         cmocka_unit_test(a_switch_to_recreate_freezes_no_rollout),
         cmocka_unit_test(a_release_ends_no_worker_beside_a_leftover),
+        cmocka_unit_test(a_leftover_delays_only_an_update_that_replaces_pods),
+        cmocka_unit_test(the_strategy_of_the_input_decides),
+        cmocka_unit_test(the_input_ends_no_old_pods_of_a_rollout),
         cmocka_unit_test(without_a_worker_the_way_back_is_open),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
