@@ -16,7 +16,8 @@ NAME = "app"  # of the chart, its release, the workload, the container, the Serv
 
 
 def inject_arguments(*options: str, program: str = "web-app") -> list[str]:
-    return [f"--image={STATIC}", *options, "--", program]
+    """The workers write to a folder of this machine, which all nodes share."""
+    return [f"--image={STATIC}", "--accept=host-path", *options, "--", program]
 
 
 def injected(place: Place, text: str, *options: str, program: str = "web-app") -> str:

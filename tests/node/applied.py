@@ -7,7 +7,7 @@ from __future__ import annotations
 import json
 
 from application import NAME, Application, injected
-from place import Object, Place, ensure, now
+from place import Object, Place, accept, ensure, now
 
 GIVE_UP_S = 15  # longer than minReadySeconds
 LABELS = {"app": NAME}
@@ -34,6 +34,8 @@ def volume(place: Place) -> list[Object]:
 def manifest(place: Place, kind: str, version: str) -> str:
     template = {"metadata": {"labels": {**LABELS, "version": version}}, "spec": POD}
     workload = {"apiVersion": "apps/v1", "kind": kind, "metadata": {"name": NAME}, "spec": {"selector": {"matchLabels": LABELS}, "template": template}}
+    if kind == "StatefulSet":
+        accept(workload, "stateful-set")
     return json.dumps({"apiVersion": "v1", "kind": "List", "items": [*volume(place), SERVICE, workload]})
 
 

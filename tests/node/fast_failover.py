@@ -5,15 +5,10 @@ from guides import await_only_ready_pods
 from interop.realserver import REPOSITORY
 from outlive import SOON_S, alone, heirs, lead
 from page import PATIENCE_S, Page
-from place import Object, Place, container_of, ensure, now, pod_of
+from place import Place, ensure, now
 
 FAST_S = 10  # even a lease of 15 s needs at least 13 s
 ATTEMPTS = 3  # while a busy machine slows the server, a new leader uses the default lease
-
-
-def with_stamps(place: Place, deployment: Object) -> None:
-    pod_of(deployment)["volumes"] = [{"name": "data", "hostPath": {"path": str(place.data)}}]
-    container_of(deployment)["volumeMounts"] = [{"name": "data", "mountPath": "/data"}]
 
 
 def failover_s(place: Place) -> float:
@@ -33,7 +28,7 @@ def failover_s(place: Place) -> float:
 
 def fast_failover(place: Place) -> None:
     inject, failover = Page(place, "docs/inject.md"), Page(place, "docs/failover.md")
-    inject.write("app.yaml", (REPOSITORY / "deploy/app.yaml").read_text(), lambda deployment: with_stamps(place, deployment))
+    inject.write("app.yaml", (REPOSITORY / "deploy/app.yaml").read_text(), place.add_stamps)
     place.kubectl("apply", "-f", inject.folder / "app.yaml")
     place.rolled_out(patience_s=PATIENCE_S)
     _, command = inject.fences("Convert your Deployment", "sh")

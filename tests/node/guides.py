@@ -4,7 +4,7 @@ from __future__ import annotations
 from application import Application, is_ready
 from interop.realserver import REPOSITORY
 from page import PATIENCE_S, Page
-from place import Object, Place, container_of, ensure, pod_of
+from place import Place, ensure
 from support.process import wait_for
 
 
@@ -51,13 +51,9 @@ def play_drill(page: Page) -> None:
 
 
 def guides(place: Place) -> None:
-    def with_stamps(deployment: Object) -> None:
-        pod_of(deployment)["volumes"] = [{"name": "data", "hostPath": {"path": str(place.data)}}]
-        container_of(deployment)["volumeMounts"] = [{"name": "data", "mountPath": "/data"}]
-
     inject, operating = Page(place, "docs/inject.md"), Page(place, "docs/operating.md")
     kubernetes, troubleshooting = Page(place, "docs/reference/kubernetes.md"), Page(place, "docs/troubleshooting.md")
-    inject.write("app.yaml", inject.fences("Check first", "yaml")[0], with_stamps)
+    inject.write("app.yaml", inject.fences("Check first", "yaml")[0], place.add_stamps)
     place.kubectl("apply", "-f", inject.folder / "app.yaml")
     place.rolled_out(patience_s=PATIENCE_S)
 

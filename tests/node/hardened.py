@@ -22,7 +22,7 @@ def injected(place: Place) -> list[Object]:
     pod = {"terminationGracePeriodSeconds": 1, "containers": [container], "volumes": [{"name": "data", "hostPath": {"path": str(place.data)}}]}
     deployment = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": NAME},
                   "spec": {"selector": {"matchLabels": LABELS}, "template": {"metadata": {"labels": LABELS}, "spec": pod}}}
-    done = subprocess.run([place.node.leasehold, "inject", f"--image={STATIC}", "--replicas=2"], input=json.dumps(deployment),
+    done = subprocess.run([place.node.leasehold, "inject", f"--image={STATIC}", "--replicas=2", "--accept=host-path"], input=json.dumps(deployment),
                           capture_output=True, text=True, check=False)
     ensure(done.returncode == 0, done.stderr)
     text = place.kubectl("create", "--dry-run=client", "-o", "json", "-f", "-", stdin=done.stdout)

@@ -56,7 +56,7 @@ def image_of_nginx(place: Place) -> None:
         readinessProbe: {{tcpSocket: {{port: 80}}, periodSeconds: 1}}
       volumes: [{{name: site, hostPath: {{path: {site}}}}}]
 """
-    words = [place.node.leasehold, "inject", f"--image={STATIC}", "--healthy-after=1s", "--replicas=2"]
+    words = [place.node.leasehold, "inject", f"--image={STATIC}", "--healthy-after=1s", "--replicas=2", "--accept=host-path"]
     place.kubectl("apply", "-f", "-", stdin=subprocess.run(words, input=original, capture_output=True, text=True, check=True).stdout)
     place.rolled_out()
     for pod in place.names():

@@ -9,7 +9,7 @@ from applied import LABELS, SERVICE
 from images import STATIC
 from interop.realserver import REPOSITORY
 from page import PATIENCE_S
-from place import Place, ensure, now, pod_of
+from place import Place, accept, ensure, now, pod_of
 from support.process import wait_for
 
 OLD, NEW = "web-app:plain-1", "web-app:plain-2"  # they have no Leasehold, and their ENTRYPOINT works
@@ -37,6 +37,8 @@ class Workload(Application):
                "volumes": [{"name": "data", "hostPath": {"path": str(self.place.data)}}]}
         workload = {"apiVersion": "apps/v1", "kind": self.kind, "metadata": {"name": NAME},
                     "spec": {"selector": {"matchLabels": LABELS}, "template": {"metadata": {"labels": LABELS}, "spec": pod}}}
+        if self.kind == "StatefulSet":
+            accept(workload, "stateful-set")
         text = json.dumps({"apiVersion": "v1", "kind": "List", "items": [SERVICE, workload]})
         options = [f"--replicas={replicas}"] if replicas > 1 else []
         objects = self.place.parsed(injected(self.place, text, f"--image={installer}", "--healthy-after=1s", "--lease-duration=1m", *options))

@@ -10,7 +10,7 @@ import json
 import yaml
 from guides import await_only_ready_pods
 from page import PATIENCE_S, Page
-from place import Object, Place, StampFolder, container_of, ensure, pod_of
+from place import ON_FIRST_NODE, Object, Place, StampFolder, container_of, ensure, pod_of
 from preflight import AdminsPage
 from support.overlap import Stamps
 from support.process import wait_for
@@ -81,7 +81,7 @@ class Reader:
         def change(deployment: Object) -> None:
             folders = {"data": self.place.data, "database": self.database.folder}
             deployment["spec"]["strategy"] = {"type": "Recreate"}
-            pod_of(deployment)["volumes"] = [{"name": name, "hostPath": {"path": str(path)}} for name, path in folders.items()]
+            pod_of(deployment).update(ON_FIRST_NODE, volumes=[{"name": name, "hostPath": {"path": str(path)}} for name, path in folders.items()])
             container_of(deployment).update(image=IMAGES[version], command=self.program, workingDir="/database",
                                             env=[{"name": "VERSION", "value": str(version)}],
                                             resources={"requests": {"cpu": "10m"}},

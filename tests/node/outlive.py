@@ -207,7 +207,7 @@ class Injected:
         objects = [{"apiVersion": "v1", "kind": "Service", "metadata": {"name": NAME}, "spec": {"selector": labels, "ports": [{"port": 80}]}},
                    {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "reports"},
                     "spec": {"replicas": 3, "selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}}}]
-        words = ["inject", f"--image={STATIC}", "--outlive=1h", "--healthy-after=1s", *SHORT, *self.options]
+        words = ["inject", f"--image={STATIC}", "--outlive=1h", "--healthy-after=1s", "--accept=host-path", *SHORT, *self.options]
         return subprocess.run([self.place.node.leasehold, *words], input="\n---\n".join(map(json.dumps, objects)), capture_output=True, text=True, check=True)
 
     def begin_rollout(self) -> tuple[str, set[str]]:

@@ -21,6 +21,7 @@ from support.process import tree_of, wait_for
 PAUSE_S = 0.4  # a worker without a stamp for longer does not work
 PATIENCE_S = 90
 CONTAINERS = pathlib.Path("/run/containerd/io.containerd.runtime.v2.task/k8s.io")  # those of the first node
+ON_FIRST_NODE = {"nodeSelector": {"kubernetes.io/hostname": "node-1"}}  # `inject` asks for this in a Pod that writes to a hostPath
 Object = dict[str, Any]
 Change = Callable[[Object], None]
 
@@ -63,6 +64,11 @@ def pod_of(deployment: Object) -> Any:
 
 def container_of(deployment: Object) -> Any:
     return pod_of(deployment)["containers"][-1]
+
+
+def accept(workload: Object, *dangers: str) -> None:
+    """As --accept does, for commands that a story cannot change."""
+    workload["metadata"].setdefault("annotations", {})["leasehold.dev/accept"] = ",".join(dangers)
 
 
 def holder_of(lease: Object) -> str:
@@ -120,6 +126,11 @@ class Place:
                 pod.setdefault("volumes", []).append({"name": "data", "hostPath": {"path": str(self.data)}})
                 pod["containers"][-1].setdefault("volumeMounts", []).append({"name": "data", "mountPath": "/data"})
         self.kubectl("apply", "-f", "-", stdin=json.dumps({"apiVersion": "v1", "kind": "List", "items": objects}))
+
+    def add_stamps(self, deployment: Object) -> None:
+        """To an input of `inject` that has no volumes."""
+        pod_of(deployment).update(ON_FIRST_NODE, volumes=[{"name": "data", "hostPath": {"path": str(self.data)}}])
+        container_of(deployment)["volumeMounts"] = [{"name": "data", "mountPath": "/data"}]
 
     def rolled_out(self, deployment: str = "reports", patience_s: int = PATIENCE_S) -> None:
         self.kubectl("rollout", "status", f"deployment/{deployment}", f"--timeout={patience_s}s")

@@ -14,7 +14,7 @@ from applied import volume
 from images import STATIC
 from interop.realserver import REPOSITORY
 from page import Page
-from place import PATIENCE_S, Object, Place, container_of, ensure, pod_of
+from place import PATIENCE_S, Object, Place, accept, container_of, ensure, pod_of
 from support.process import wait_for
 from website import SerialClient
 
@@ -79,6 +79,12 @@ class Broker:
         self.place.kubectl("rollout", "status", f"{self.workload['kind']}/db", f"--timeout={2 * PATIENCE_S}s")
         return printed
 
+    def ensure_refused(self, *reasons: str) -> None:
+        before = self.place.get("apis/apps/v1", "statefulsets/db")["spec"]
+        refused = self.call(CONVERT)
+        ensure(refused.returncode and all(reason in refused.stdout for reason in reasons), refused.stdout)
+        ensure(self.place.get("apis/apps/v1", "statefulsets/db")["spec"] == before, "the refused step has changed the StatefulSet")
+
     def install(self) -> None:
         """Starts the unconverted broker, and gives it messages."""
         self.roll_out("kubectl apply -f db.json")
@@ -98,6 +104,8 @@ class Broker:
 
     def convert(self) -> None:
         """The client gets the messages after each step, and from each Pod."""
+        if self.workload["kind"] == "StatefulSet":
+            accept(self.workload, "stateful-set")
         for step in "first", "second":
             printed = self.roll_out(CONVERT)
             ensure(f"{step} step" in printed, printed)
@@ -109,10 +117,12 @@ class Broker:
 
 
 def pod_name_without_remedy(place: Place) -> None:
-    """Both steps succeed, and the worker in the second Pod lacks its data. The first step has warned."""
+    """`inject` refuses before the first step. If the user accepts the danger, the worker in the second Pod lacks its data."""
     broker = Broker(place, "/data/$(hostname)")
     broker.install()
-    ensure("the worker leaves Pod db-0" in broker.roll_out(CONVERT), "the first step has not warned")
+    broker.ensure_refused("Pod db-0", "--accept=stateful-set")
+
+    broker.roll_out(CONVERT.replace(" | ", " --accept=stateful-set | "))
     broker.roll_out(CONVERT)
     if place.holder("db") != "db-1":
         broker.hand_over("db-1")
@@ -170,10 +180,8 @@ def pod_name_in_a_mount_and_a_selector(place: Place) -> None:
     broker.install()
     broker.expect(MESSAGES)
 
-    before = place.get("apis/apps/v1", "statefulsets/db")["spec"]
-    refused = broker.call(CONVERT)
-    ensure(refused.returncode and "Service db selects only Pod db-0" in refused.stdout, refused.stdout)
-    ensure(place.get("apis/apps/v1", "statefulsets/db")["spec"] == before, "the refused step has changed the StatefulSet")
+    accept(broker.workload, "stateful-set")
+    broker.ensure_refused("Service db selects only Pod db-0")
 
     mounts[-1] = {**store, **remedy("a `subPathExpr`")}
     broker.services = [service("db", broker.workload["spec"]["selector"]["matchLabels"])]

@@ -23,7 +23,7 @@ def pre_stop_in_a_handover(place: Place) -> None:
     pod = {"containers": [container], "volumes": [{"name": "data", "hostPath": {"path": str(place.data)}}], "terminationGracePeriodSeconds": 60}
     deployment = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "reports"},
                   "spec": {"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}}}
-    words = ["inject", f"--image={STATIC}", "--healthy-after=1s", "--lease-duration=1m", "--replicas=2"]
+    words = ["inject", f"--image={STATIC}", "--healthy-after=1s", "--lease-duration=1m", "--replicas=2", "--accept=host-path"]
     done = subprocess.run([place.node.leasehold, *words], input=json.dumps(deployment), capture_output=True, text=True, check=True)
     place.kubectl("apply", "-f", "-", stdin=done.stdout)
     place.rolled_out()

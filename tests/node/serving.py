@@ -40,7 +40,7 @@ class Server(Application):
         objects: list[Object] = [{"apiVersion": "v1", "kind": "Service", "metadata": {"name": NAME}, "spec": {"selector": labels, "ports": [{"port": 80, "targetPort": 8080}]}},
                    {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": NAME},
                     "spec": {"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}}}]
-        wrapped = subprocess.run([self.place.node.leasehold, "inject", "-", f"--image={STATIC}", "--replicas=2", *LONG_LEASE],
+        wrapped = subprocess.run([self.place.node.leasehold, "inject", "-", f"--image={STATIC}", "--replicas=2", "--accept=host-path", *LONG_LEASE],
                                  input="\n---\n".join(map(json.dumps, objects)), capture_output=True, text=True, check=False)
         ensure(not wrapped.returncode, wrapped.stderr)
         objects = self.place.parsed(wrapped.stdout)
