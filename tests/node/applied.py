@@ -53,10 +53,10 @@ def roll_out(app: Application, kind: str, version: str, replicas: int) -> str:
     return leader
 
 
-def broken_version(app: Application, *options: str) -> None:
+def broken_version(app: Application, label: str, *options: str) -> None:
     """Its Pod is ready until the worker exits, but `kubectl rollout status` fails."""
     place, since = app.place, now()
-    inject_and_apply(place, manifest(place, "Deployment", "broken").replace("web-app:non-root", "web-app:non-root-brief"), *options)
+    inject_and_apply(place, manifest(place, "Deployment", label).replace("web-app:non-root", "web-app:non-root-brief"), *options)
     app.await_startup(since)
     try:
         place.rolled_out(NAME, GIVE_UP_S)
@@ -67,18 +67,40 @@ def broken_version(app: Application, *options: str) -> None:
 
 def convert_deployment(app: Application) -> None:
     """The worker of the first step goes on in the second."""
-    broken_version(app)
+    broken_version(app, "broken")
     leader = roll_out(app, "Deployment", "1", 1)
     since = now()
     ensure(roll_out(app, "Deployment", "1", 2) == leader and not app.startups(since), f"the second step has restarted the worker: {app.workers()}")
+    app.place.ensure_safe_history()
 
+    broken_release(app, "broken")
+
+
+def broken_release(app: Application, label: str) -> None:
     good = app.place.names()
-    broken_version(app, "--replicas=2")
+    broken_version(app, label, "--replicas=2")
     ensure(app.serving() in good and good <= app.place.names(), "the old Pods were replaced")
 
 
+def undo_broken_release(app: Application) -> None:
+    good = app.place.names()
+    broken_release(app, "broken-again")  # Leasehold remembers the revision that it has tried
+    app.place.kubectl("rollout", "undo", f"deployment/{NAME}")
+    app.settled(2)
+    ensure(app.place.names() == good, "the undo has replaced the old Pods")
+
+
+def uninstall(app: Application, kind: str) -> None:
+    """The workload goes first, so its leader can still release the lease."""
+    place = app.place
+    place.kubectl("delete", f"{kind}/{NAME}", "--cascade=foreground")
+    place.await_no_pods()
+    ensure(not place.holder(NAME), f"{place.holder(NAME)} has not released the lease")
+    place.kubectl("delete", "-f", "-", "--ignore-not-found", "--wait=false", stdin=injected(place, manifest(place, kind, "2"), "--replicas=2"))
+
+
 def life(place: Place, kind: str) -> None:
-    """It is wrapped, gets a standby and a new version, and is killed. Then the sidecar must be able to open the local lock."""
+    """It is wrapped, gets a standby and new versions, is killed and uninstalled. After the kill, the sidecar must be able to open the local lock."""
     app = Application(place)
     place.kubectl("label", "namespace", place.name, "pod-security.kubernetes.io/enforce=restricted")
     place.kubectl("apply", "-f", "-", stdin=manifest(place, kind, "1"))
@@ -91,9 +113,12 @@ def life(place: Place, kind: str) -> None:
         roll_out(app, kind, "1", 2)
     roll_out(app, kind, "2", 2)
     ensure(len(app.workers()) >= 4, app.workers())
+    if kind == "Deployment":
+        undo_broken_release(app)
 
     app.kill_leader()
     app.serving()
+    uninstall(app, kind)
     app.ensure_never_two()
 
 

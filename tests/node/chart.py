@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import collections
 import functools
+import json
 import os
 import re
 import subprocess
@@ -67,11 +68,9 @@ def convert(release: Release) -> None:
 
 
 def mistakes(release: Release) -> None:
-    """deploy/stay-wrapped-policy.yaml rejects them, and the Service keeps its leader."""
+    """Only Helm's history still has the original. deploy/stay-wrapped-policy.yaml rejects it, and the Service keeps its leader."""
+    release.place.ensure_safe_history()
     leader, since = release.serving(), now()
-    templates = release.place.kubectl("get", "replicasets", "-o", "jsonpath={range .items[*]}{.spec.template.spec}{'\\n'}{end}")
-    ensure(all("/.leasehold/" in one for one in templates.splitlines()), "`rollout undo` can reach a version without Leasehold")
-
     attempts: list[Callable[[], object]] = [lambda: release.helm("rollback", NAME, "1"), lambda: release.upgrade("1")]
     for attempt in attempts:
         try:
@@ -103,6 +102,17 @@ def broken_version(release: Release, version: str) -> None:
     ensure(release.await_startup(since).pod not in old, release.workers())
     ensure(release.serving() in old and old <= release.place.names(), "the old Pods were replaced")
     note(release, f"a broken version ({version})", f"Helm fails, an old Pod works: {summary(release, since)}")
+
+
+def last_revision(release: Release) -> int:
+    return int(json.loads(release.helm("history", NAME, "--max=1", "--output=json"))[-1]["revision"])
+
+
+def roll_back(release: Release, revision: int) -> None:
+    """From a broken version to the old Pods, whose worker goes on."""
+    leader, since = release.serving(), now()
+    release.helm("rollback", NAME, str(revision), "--wait", f"--timeout={2 * PATIENCE_S}s")
+    ensure(release.settled(release.replicas) == leader and not release.startups(since), release.workers())
 
 
 def remove_leasehold(release: Release) -> None:
@@ -149,10 +159,15 @@ def life(release: Release) -> None:
         broken_first_step(release, "--wait")
         broken_first_step(release, "--atomic")
         convert(release)
+    good = last_revision(release)
+    if release.wrapped:
         mistakes(release)
     broken_version(release, "crashing")
+    if release.helm_version == 4:  # with Helm 3, the fix meets the broken Pods
+        roll_back(release, good)
     good_version(release, "2", "the fix")
     if release.wrapped:
+        release.kill_leader()
         remove_leasehold(release)
 
 
@@ -171,7 +186,7 @@ def probes(release: Release) -> None:
 
 
 def kills(release: Release) -> None:
-    """No standby waits for the lease to expire."""
+    """No standby waits for the lease to expire. An uninstall ends all Pods."""
     release.roll_out("1")
     gaps = []
     for _ in range(3):
@@ -179,6 +194,8 @@ def kills(release: Release) -> None:
         gaps.append(release.kill_leader())
     note(release, "the container is killed", f"{', '.join(f'{gap:.2f}' for gap in gaps)} s without a worker")
     release.serving()
+    release.helm("uninstall", NAME)
+    release.place.await_no_pods()
 
 
 def hang(release: Release) -> Iterator[None]:
@@ -205,7 +222,7 @@ def reinstall(release: Release) -> None:
 
     release.helm("uninstall", NAME)
     place.kubectl("get", f"role/{NAME}-leasehold", f"rolebinding/{NAME}-leasehold", f"serviceaccount/{NAME}")
-    wait_for(lambda: not place.pods(), "the Pods to end", PATIENCE_S, 0.5)
+    place.await_no_pods()
     since = now()
     release.upgrade("1", *release.post_renderer(*options))
     note(release, "uninstall and install with --outlive", f"a new worker after {release.await_startup(since).first - since:.1f} s")

@@ -69,6 +69,7 @@ def guides(place: Place) -> None:
     await_only_ready_pods(place, 1)
     inject.play_fence(command, None)
     await_only_ready_pods(place, 3)
+    place.ensure_safe_history()
     inject.play("Check the result", "status")
     play_drill(inject)
     operating.play_fence(operating.fences("Check the setup", "sh")[0], None)

@@ -5,11 +5,13 @@ That build is linked dynamically, and `leasehold install` copies only the binary
 """
 from __future__ import annotations
 
+import functools
 import io
 import re
 import subprocess
 import sys
 import tarfile
+import threading
 
 import images
 from compat.world import LAST_RELEASE, ROOT, versions
@@ -18,7 +20,9 @@ from support import BUILD
 
 FOLDER = ROOT / "build/compat/old"
 LEASEHOLD = versions(str(BUILD), str(FOLDER))[0].leasehold
-WEB_APP = "web-app:last-release"
+TAG = "last-release"
+WEB_APP = f"web-app:{TAG}"
+IMPORT = threading.Lock()  # several stories need the images at once
 
 
 def version_of(binary: object) -> str:
@@ -27,6 +31,12 @@ def version_of(binary: object) -> str:
 
 def import_images(node: Node) -> str:
     """Those of the release and of WEB_APP. Returns the name of the first."""
+    with IMPORT:
+        return import_once(node)
+
+
+@functools.cache
+def import_once(node: Node) -> str:
     out = io.BytesIO()
     with tarfile.open(fileobj=out, mode="w") as archive:
         for name, file in images.libraries_of(LEASEHOLD).items():

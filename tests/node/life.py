@@ -28,6 +28,7 @@ import pod_name
 import pre_stop
 import stranded
 import switches
+import two_releases
 import updates
 from applied import applied_deployment, applied_stateful_set
 from camel import camel_rollout
@@ -57,7 +58,6 @@ from serving import serving
 from spring import spring_kotlin_without_history, spring_life
 from story import Played, Story
 from support.process import stat_of, wait_for
-from two_releases import upgrade_and_back
 from webhook import hung_webhook, invalid_label
 
 AT_ONCE = 10
@@ -359,7 +359,7 @@ def kubeconfigs(place: Place) -> None:
 LONG_TESTS: tuple[Test, ...] = (spring_life, celery_beat, guides, alerts, alerts_without_pods, camel_rollout, applied_deployment, applied_stateful_set,
                                 hardened_with_kill, hardened_without_kill, preflight_stops_a_conversion, preflight_of_a_converted_workload, way_back,
                                 preflight_with_helm3, preflight_with_helm4, without_a_manifest, serving, spring_kotlin_without_history,
-                                upgrade_and_back, redis_in_an_outage)
+                                redis_in_an_outage)
 TESTS: tuple[Test, ...] = (fast_failover, zone, service, sidecar, sidecar_contrib, sidecar_check, owned_lease, rollout, crash_release, removal, stop_signal, one_of,
                            slots, configmap, pod_age, kubeconfigs, cron_job_is_replaced, cron_job_fails, cron_job_is_interrupted, hung_webhook,
                            invalid_label, preflight_judge, stopped_kubelet, cut_off_kubelet)
@@ -372,7 +372,8 @@ def all_stories() -> dict[str, Story]:
     """The longest begin first. Those of outlive come last, since their Pods stay until the end."""
     def by_name(tests: tuple[Test, ...]) -> dict[str, Story]:
         return {test.__name__: test for test in tests}
-    return {**by_name(LONG_TESTS), **by_name(laptop.TESTS), **by_name(updates.TESTS), **chart.stories(), **clients.stories(), **by_name(live_pod.TESTS),
+    return {**by_name(LONG_TESTS), **by_name(two_releases.TESTS), **by_name(laptop.TESTS), **by_name(updates.TESTS),
+            **chart.stories(), **clients.stories(), **by_name(live_pod.TESTS),
             **by_name(migrations.TESTS), **by_name(installer.TESTS), **by_name(pod_name.TESTS), **by_name(stranded.TESTS), **by_name(switches.TESTS),
             **by_name(image_settings.TESTS), **by_name(pre_stop.TESTS), **by_name(TESTS), **outlive.stories()}
 

@@ -145,7 +145,7 @@ def create_pod(place: Place, query: str = "") -> Object:
 
 def live_healthy(place: Place) -> None:
     """A workload that runs, before and after its conversion."""
-    user = User(place, DEPLOYMENT + USES_SECRET + SECRET)
+    user = User(place, DEPLOYMENT.replace("cpu: 10m", "cpu: 30m") + USES_SECRET + SECRET)
     place.kubectl("apply", "-f", user.file)
     place.rolled_out()
     pods = place.names()

@@ -6,11 +6,21 @@ from __future__ import annotations
 
 import concurrent.futures
 import json
+from collections.abc import Callable
 
 import yaml
 from guides import await_only_ready_pods
 from page import PATIENCE_S, Page
-from place import ON_FIRST_NODE, Object, Place, StampFolder, container_of, ensure, pod_of
+from place import (
+    ON_FIRST_NODE,
+    Object,
+    Place,
+    StampFolder,
+    container_of,
+    ensure,
+    now,
+    pod_of,
+)
 from preflight import AdminsPage
 from support.overlap import Stamps
 from support.process import wait_for
@@ -69,6 +79,8 @@ class Database:
 
 class Reader:
     """Follows the page with kubectl. `command` takes both steps, and makes each release."""
+    undo = "kubectl rollout undo deployment/reports && kubectl rollout status deployment/reports"
+    delete_rest = "kubectl delete -f app.yaml --ignore-not-found --interactive=false"
 
     def __init__(self, place: Place) -> None:
         self.place, self.page = place, Page(place, PAGE)
@@ -77,12 +89,12 @@ class Reader:
         *shell, script = yaml.safe_load(printed(place, "yaml"))["command"]
         self.program = [*shell, edited(script, "trap exit TERM INT QUIT; ", "")]  # `inject` needs none
 
-    def write(self, version: int) -> None:
+    def write(self, version: int, image: str = "") -> None:
         def change(deployment: Object) -> None:
             folders = {"data": self.place.data, "database": self.database.folder}
             deployment["spec"]["strategy"] = {"type": "Recreate"}
             pod_of(deployment).update(ON_FIRST_NODE, volumes=[{"name": name, "hostPath": {"path": str(path)}} for name, path in folders.items()])
-            container_of(deployment).update(image=IMAGES[version], command=self.program, workingDir="/database",
+            container_of(deployment).update(image=image or IMAGES[version], command=self.program, workingDir="/database",
                                             env=[{"name": "VERSION", "value": str(version)}],
                                             resources={"requests": {"cpu": "10m"}},
                                             volumeMounts=[{"name": name, "mountPath": f"/{name}"} for name in folders])
@@ -99,14 +111,17 @@ class Reader:
 
 
 class HelmReader(Reader):
+    undo = "helm rollback -n shop reports --wait && kubectl rollout status -n shop deployment/reports"
+    delete_rest = "helm uninstall -n shop reports"
+
     def __init__(self, place: Place) -> None:
         super().__init__(place)
         self.page = AdminsPage(place, "docs/helm.md", helm_version=3)
         with_helm3, _, _ = self.page.fences("Convert the release", "sh")
         self.command = edited(with_helm3, "--post-renderer-args=-- --post-renderer-args=reports-worker", "")  # the chart has a command
 
-    def write(self, version: int) -> None:
-        super().write(version)
+    def write(self, version: int, image: str = "") -> None:
+        super().write(version, image)
         deployment, = json.loads((self.page.folder / "app.yaml").read_text())["items"]
         deployment["metadata"]["labels"] = {"app.kubernetes.io/managed-by": "Helm"}
 
@@ -152,6 +167,7 @@ def await_version(reader: Reader, version: int, replicas: int) -> str:
     leader = reader.place.worker()
     found = reader.database.version_of(leader), reader.database.schema()
     ensure(found == (version, version), f"the version and the schema are {found}, not {version}")
+    ensure(reader.place.get("apis/apps/v1", "deployments/reports")["spec"]["strategy"] == {"type": "Recreate"}, "the input's strategy is lost")
     ensure_no_old_worker(reader)
     return leader
 
@@ -171,6 +187,7 @@ def convert(reader: Reader) -> None:
     reader.apply()
     await_version(reader, FIRST, 3)
     ensure(leader in reader.place.names(), "the second step has replaced the leader's Pod")
+    reader.place.ensure_safe_history()
 
 
 def delete_until_stopping(place: Place, pod: str) -> None:
@@ -227,14 +244,45 @@ def repair_and_fail_over(reader: Reader) -> None:
     ensure(reader.database.version_of(place.next_worker(but=leader)) == REPAIRED, "another version has taken over")
 
 
+def roll_back(reader: Reader) -> None:
+    """This broken version has no migration, so the old one may return."""
+    place, old, since = reader.place, reader.place.names(), now()
+    reader.write(REPAIRED, IMAGES[BROKEN])
+    reader.page.play_fence(reader.command.partition("&&")[0].replace(" --wait", ""), None)
+    wait_for(lambda: {work.pod for work in place.work(since)} - old, "the broken worker", PATIENCE_S, 0.5)
+
+    reader.page.play_fence(reader.undo, None)
+    leader = await_version(reader, REPAIRED, 3)
+    ensure(place.field(f"pod/{leader}", "{.spec.containers[0].image}") == IMAGES[REPAIRED], f"{leader} has another image")
+
+
+def crash_and_uninstall(reader: Reader) -> None:
+    place = reader.place
+    leader, lease = place.worker(), place.lease()
+    place.kill(leader)
+    place.ensure_no_expiry(lease)
+    since = now()
+    wait_for(lambda: place.work(since), "the next worker", PATIENCE_S, 0.2)
+
+    uninstall, = Page(place, "docs/reference/kubernetes.md").fences("Uninstall the application", "sh")
+    Page(place, PAGE).play_fence(uninstall.partition("&&")[0], None)
+    ensure(not place.pods() and not place.holder(), f"{place.holder()} has not released the lease")
+    reader.page.play_fence(reader.delete_rest, None)
+    Page(place, PAGE).play_fence(uninstall.split("&&", 2)[2].strip(), None)
+    left = place.kubectl("get", "deployments,replicasets,serviceaccounts,roles,leases", "-o", "name")
+    ensure(left.split() == ["serviceaccount/default"], left)
+
+
 # ---- the stories ----------------------------------------------------------------------------------------------------
 
 
-def life(reader: Reader) -> None:
+def life(reader: Reader, *more: Callable[[Reader], None]) -> None:
     convert(reader)
     release_good_version(reader)
     release_broken_version(reader)
     repair_and_fail_over(reader)
+    for event in more:
+        event(reader)
 
     schemas = [schema for schema, _ in reader.database.migrations()]
     ensure(schemas == [FIRST, GOOD, BROKEN, REPAIRED], f"the migrations were {schemas}")
@@ -242,11 +290,11 @@ def life(reader: Reader) -> None:
 
 
 def migration_with_kubectl(place: Place) -> None:
-    life(Reader(place))
+    life(Reader(place), roll_back, crash_and_uninstall)
 
 
 def migration_with_helm(place: Place) -> None:
-    life(HelmReader(place))
+    life(HelmReader(place), roll_back, crash_and_uninstall)
 
 
 def migration_server_side_and_warm(place: Place) -> None:

@@ -178,6 +178,17 @@ class Place:
     def releaser_restarts(self, pod: str) -> int:
         return int(self.field(f"pod/{pod}", '{.status.initContainerStatuses[?(@.name=="leasehold-release")].restartCount}'))
 
+    def revisions_without_lock(self) -> list[str]:
+        """Those from before the conversion that `kubectl rollout undo` can reach."""
+        return [one["metadata"]["annotations"]["deployment.kubernetes.io/revision"] for one in self.get("apis/apps/v1", "replicasets")["items"]
+                if not any(init["name"] == "leasehold-install" for init in pod_of(one).get("initContainers", ()))]
+
+    def ensure_safe_history(self) -> None:
+        wait_for(lambda: not self.revisions_without_lock(), lambda: f"the revisions {self.revisions_without_lock()} to go", PATIENCE_S, 0.5)
+
+    def await_no_pods(self) -> None:
+        wait_for(lambda: not self.pods(), "the Pods to end", PATIENCE_S, 0.5)
+
     def describe(self) -> str:
         """For a test that has failed."""
         lines = list(map(str, self.work()))

@@ -1,43 +1,66 @@
-"""The upgrade of a converted workload from the last release to this version, and back (`make node-test ONLY=upgrade`)."""
+"""Upgrades of workloads that the last release has converted, by the steps of the changelog (`make node-test ONLY=upgrade`)."""
 from __future__ import annotations
 
 import json
 import pathlib
+import re
 import subprocess
 
 import last_release
-from application import NAME, Application
+from application import NAME, Application, Release
 from applied import LABELS, SERVICE
-from images import STATIC
-from place import PATIENCE_S, Place, ensure, now
+from images import STATIC, WEB_APP_VERSIONS
+from interop.realserver import REPOSITORY
+from page import Page
+from place import PATIENCE_S, Object, Place, ensure, now
+from support.process import wait_for
 from support.version import VERSION
 
 REPLICAS = 2
+RECREATE = {"type": "Recreate"}
+OPTIONS = f"--replicas={REPLICAS}", "--healthy-after=1s"
 
 
-def original(place: Place) -> str:
+def original(place: Place, version: str = "1", **spec: object) -> str:
+    """`spec` has fields of the Deployment."""
     container = {"name": NAME, "image": last_release.WEB_APP, "command": ["web-app"], "resources": {"requests": {"cpu": "10m"}},
                  "readinessProbe": {"httpGet": {"path": "/ready", "port": 8080}, "periodSeconds": 1, "timeoutSeconds": 5},
-                 "volumeMounts": [{"name": "data", "mountPath": "/data"}]}
+                 "volumeMounts": [{"name": "data", "mountPath": "/data"}],
+                 "env": [dict(zip(("name", "value"), one.split("="), strict=True)) for one in WEB_APP_VERSIONS[version]]}
     pod = {"containers": [container], "volumes": [{"name": "data", "hostPath": {"path": str(place.data)}}]}
     workload = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": NAME},
-                "spec": {"selector": {"matchLabels": LABELS}, "template": {"metadata": {"labels": LABELS}, "spec": pod}}}
+                "spec": {"selector": {"matchLabels": LABELS}, "template": {"metadata": {"labels": LABELS}, "spec": pod}, **spec}}
     return json.dumps({"apiVersion": "v1", "kind": "List", "items": [SERVICE, workload]})
 
 
+def inject(leasehold: pathlib.Path, text: str, *options: str) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([leasehold, "inject", "-", *OPTIONS, *options], input=text, capture_output=True, text=True, check=False)
+
+
+def live(place: Place) -> tuple[str, ...]:
+    return "--live", f"--namespace={place.name}", f"--kubeconfig={place.node.kubeconfig()}"
+
+
 def output_of(leasehold: pathlib.Path, text: str, *options: str) -> str:
-    done = subprocess.run([leasehold, "inject", "-", f"--replicas={REPLICAS}", "--healthy-after=1s", *options], input=text, capture_output=True, text=True,
-                          check=False)
+    done = inject(leasehold, text, *options)
     ensure(done.returncode == 0, done.stderr)
     return done.stdout
 
 
-def install(app: Application, text: str, version: str) -> None:
+def strategy(place: Place) -> Object:
+    return dict(place.get("apis/apps/v1", f"deployments/{NAME}")["spec"]["strategy"])
+
+
+def install(app: Application, text: str, version: str, replicas: int = REPLICAS) -> None:
+    app.place.kubectl("apply", "-f", "-", stdin=text)
+    await_version(app, version, replicas)
+
+
+def await_version(app: Application, version: str, replicas: int = REPLICAS) -> None:
     """Afterwards the Service reaches the worker, and this version supervises it."""
     place = app.place
-    place.kubectl("apply", "-f", "-", stdin=text)
     place.rolled_out(NAME, 2 * PATIENCE_S)
-    leader = app.settled(REPLICAS)
+    leader = app.settled(replicas)
     found = last_release.version_of(f"/proc/{place.processes(leader, NAME)[0]}/exe")
     ensure(found == version, f"{leader} runs {found}, not {version}")
 
@@ -54,6 +77,7 @@ def roll_out(app: Application, stage: str, text: str, version: str) -> None:
 
 
 def upgrade_and_back(place: Place) -> None:
+    """By second passes, which need no --accept for a workload that has standbys."""
     app, new, old = Application(place), place.node.leasehold, last_release.LEASEHOLD
     old_image, old_version = last_release.import_images(place.node), last_release.version_of(old)
     first = output_of(old, original(place), f"--image={old_image}")
@@ -65,3 +89,82 @@ def upgrade_and_back(place: Place) -> None:
 
     roll_out(app, "the new image", output_of(new, kept_image, f"--image={STATIC}"), VERSION)
     roll_out(app, "back", first, old_version)
+
+
+def convert(app: Application, text: str, *options: str) -> None:
+    """By both steps of the last release, which keeps the original in the history, and switches to rolling updates."""
+    place, old = app.place, last_release.LEASEHOLD
+    place.kubectl("apply", "-f", "-", stdin=text)
+    app.settled(1)
+    for replicas in 1, REPLICAS:
+        install(app, output_of(old, text, *options, *live(place)), last_release.version_of(old), replicas)
+    ensure(strategy(place)["type"] == "RollingUpdate" and place.revisions_without_lock(), place.kubectl("get", "deployments,replicasets", "-o", "yaml"))
+
+
+def fail_and_undo(app: Application, text: str, *options: str) -> None:
+    """While this release is stuck, the new `inject --live` does not switch to Recreate, which would end the only good Pods."""
+    place = app.place
+    good, since = place.names(), now()
+    place.kubectl("apply", "-f", "-", stdin=output_of(last_release.LEASEHOLD, text, *options))
+    wait_for(lambda: {worker.pod for worker in app.startups(since)} - good, "the broken worker", PATIENCE_S, 0.5)
+
+    done = inject(place.node.leasehold, text, f"--image={STATIC}", *live(place))
+    ensure(done.returncode and not done.stdout and "finish or undo" in done.stderr, done.stderr)
+
+    place.kubectl("rollout", "undo", f"deployment/{NAME}")
+    place.rolled_out(NAME)
+    ensure(app.settled(REPLICAS) in good and place.names() == good, "the undo has replaced the good Pods")
+
+
+def drop_history(place: Place) -> None:
+    """Until then, only the policy keeps an undo from the original."""
+    revision, = place.revisions_without_lock()
+    done = Page(place, "CHANGELOG.md").run(f"kubectl rollout undo deployment/{NAME} --to-revision={revision}")
+    ensure(done.returncode and "removes Leasehold" in done.stdout, done.stdout)
+
+    drop, = re.findall(r"`(kubectl patch deployment NAME .*?revisionHistoryLimit.*?)`", (REPOSITORY / "CHANGELOG.md").read_text())
+    place.shell(drop.replace("NAME", NAME))
+    place.ensure_safe_history()
+    place.shell(drop.replace("NAME", NAME).replace(":0", ":10"))
+
+
+def upgrade_of_recreate(place: Place) -> None:
+    """Without --live, as in GitOps, and after a failed release."""
+    app, new, old_image = Application(place), place.node.leasehold, f"--image={last_release.import_images(place.node)}"
+    text = original(place, strategy=RECREATE)
+    convert(app, text, old_image)
+    fail_and_undo(app, original(place, "crashing", strategy=RECREATE), old_image)
+    drop_history(place)
+
+    refused = inject(new, text, f"--image={STATIC}")
+    ensure(refused.returncode and not refused.stdout and "--accept=host-path" in refused.stderr, refused.stderr)
+    roll_out(app, "Recreate", output_of(new, text, f"--image={STATIC}", "--accept=host-path"), VERSION)
+    ensure(strategy(place) == RECREATE, strategy(place))
+    app.kill_leader()
+    app.ensure_never_two()
+
+
+def upgrade_with_helm(place: Place) -> None:
+    """With --live, a release that has standbys needs no --accept. It keeps its rolling updates, and can return."""
+    release, old = Release(place, 3, True), last_release.LEASEHOLD
+    old_image, old_version = last_release.import_images(place.node), last_release.version_of(old)
+
+    def upgrade(leasehold: pathlib.Path, *options: str) -> None:
+        words = "inject", *OPTIONS, *options, "--", release.program
+        release.upgrade(last_release.TAG, f"--post-renderer={leasehold}", *(f"--post-renderer-args={word}" for word in words))
+
+    upgrade(old, f"--image={old_image}")
+    await_version(release, old_version)
+
+    before, lease = strategy(place), place.lease(NAME)
+    upgrade(place.node.leasehold, f"--image={STATIC}", *live(place))
+    await_version(release, VERSION)
+    place.node.assert_released(lease)
+    ensure(strategy(place) == before, f"{before} has become {strategy(place)}")
+
+    release.helm("rollback", NAME, "--wait")
+    await_version(release, old_version)
+    release.ensure_never_two()
+
+
+TESTS = upgrade_of_recreate, upgrade_and_back, upgrade_with_helm
