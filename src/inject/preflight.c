@@ -2,6 +2,8 @@
  * disturb the running application, or do its work. */
 #include "inject/preflight.h"
 
+#include <stdint.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "inject/internal.h"
@@ -179,8 +181,12 @@ void preflight_replace_documents(struct inject *j)
     json_object_set(add_object(j, objects, RBAC "/v1", "Role", name), "rules", rules);
     inject_bind(add_object(j, objects, RBAC "/v1", "RoleBinding", name), json_string_value(name), account);
 
+    json_int_t whole_cpu = inject_cpu_request(j, j->pod);
     make_pod_harmless(j);
     json_t *pod = add_object(j, objects, "v1", "Pod", name);
+    json_int_t omitted_cpu = whole_cpu - inject_cpu_request(j, j->pod);
+    if (omitted_cpu > 0)
+        tree_annotate(pod, PREFLIGHT_CPU_ANNOTATION, json_sprintf("%lld", omitted_cpu));
     tree_annotate(pod, PREFLIGHT_CONTAINER_ANNOTATION, json_string(tree_text(j->container, "name")));
     json_object_set(pod, "spec", j->pod);
 
@@ -188,4 +194,11 @@ void preflight_replace_documents(struct inject *j)
     j->documents = objects;
     json_decref(in_conversion);
     json_decref(name);
+}
+
+json_int_t preflight_cpu_request(json_t *pod)
+{
+    static const struct inject no_limit_ranges; /* the server has applied them */
+    long long omitted = strtoll(tree_annotation(pod, PREFLIGHT_CPU_ANNOTATION), NULL, 10);
+    return inject_cpu_request(&no_limit_ranges, tree_get(pod, "spec")) + (omitted > 0 && omitted < INT32_MAX ? omitted : 0);
 }

@@ -26,7 +26,8 @@ struct outcome {
     const char *container;      /* the container whose log tells more; it points into the Pod. NULL: none */
 };
 
-/* Warns if `container` gets no CPU request. `pod` is the server's answer, so it has what LimitRanges and webhooks add. */
+/* Warns if `container` gets no CPU request, or the Pod too small a one.
+ * `pod` is the server's answer, so it has what LimitRanges and webhooks add. */
 void outcome_of_resources(json_t *pod, const char *container, struct doctor_report *r);
 
 /* `container` is that of the check. `events` are those of the Pod, the oldest first, or NULL. */
