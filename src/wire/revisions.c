@@ -57,10 +57,11 @@ int revisions_read(const struct dialect *d, const json_t *object, const char *gr
 
     json_t *json = note_read(d, object, group, REVISIONS_NOTE);
     struct revisions note = { .nonce = object_nonce(json_object_get(json, "nonce")),
-                              .is_overdue = json_is_true(json_object_get(json, "overdue")) };
+                              .is_overdue = json_is_true(json_object_get(json, "overdue")),
+                              .interrupts = json_is_true(json_object_get(json, "interrupts")) };
     bool has_lists = revisions_read_list(json_object_get(json, "proven"), &note.proven) &&
                      revisions_read_list(json_object_get(json, "tried"), &note.tried);
-    bool is_whole = has_lists && note.nonce && read_name(json, note.revision);
+    bool is_whole = has_lists && note.nonce && read_name(json, note.revision) && read_number(json, "prolongedToS", &note.prolonged_to_s);
     json_decref(json);
 
     if (is_whole)
@@ -91,8 +92,9 @@ json_t *revisions_pack_list(const struct revision_list *list)
 int revisions_put(const struct dialect *d, json_t *object, const char *group, const struct revisions *note)
 {
     char nonce[OBJECT_NONCE_SIZE];
-    json_t *json = json_pack("{s:s, s:s, s:o*, s:o, s:o}", "revision", note->revision, "nonce", object_nonce_text(note->nonce, nonce),
-                             "overdue", note->is_overdue ? json_true() : NULL, "proven", revisions_pack_list(&note->proven), "tried",
-                             revisions_pack_list(&note->tried));
+    json_t *json = json_pack("{s:s, s:s, s:o*, s:o*, s:o*, s:o, s:o}", "revision", note->revision, "nonce",
+                             object_nonce_text(note->nonce, nonce), "overdue", note->is_overdue ? json_true() : NULL, "prolongedToS",
+                             unless_zero(note->prolonged_to_s), "interrupts", note->interrupts ? json_true() : NULL, "proven",
+                             revisions_pack_list(&note->proven), "tried", revisions_pack_list(&note->tried));
     return note_put_json(d, object, group, REVISIONS_NOTE, json);
 }

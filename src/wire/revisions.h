@@ -4,6 +4,7 @@
  *    "proven": [{"revision": "b", "startMs": 900, "at": 1798293600000}],
  *    "tried": [{"revision": "c", "trials": 2, "at": 1798293601500}]}
  *
+ * Instead of "overdue", a prolonged trial has "prolongedToS": 605, and perhaps "interrupts": true.
  * A stored note can also have "stopMs" beside "startMs". It is ignored, and not written again.
  *
  * Here: its text. Not here: what follows from it (service/features/rollout_rule.h). */
@@ -42,6 +43,9 @@ struct revisions {
     char revision[REVISIONS_NAME_MAX + 1];
     uint64_t nonce;
     bool is_overdue; /* its trial has missed the deadline, or can no longer meet it */
+    /* Its trial is prolonged for a worker that has not been ready yet. */
+    int prolonged_to_s; /* the deadline, from the beginning of the term; 0: it is not */
+    bool interrupts;    /* a proven revision has led in the holder's time, so Pods of that revision are likely to remain */
     struct revision_list proven, tried;
 };
 

@@ -213,6 +213,28 @@ def patch_of(objects, *options):
     return found and json.loads(found[1])["spec"]
 
 
+def trial_timeouts(objects, *options):
+    output = inject(objects, *options)
+    assert "--trial-timeout" not in output, "an older image would reject it"
+    assert inject([output]) == output
+    return re.findall(r"name: LEASEHOLD_TRIAL_TIMEOUT value: \W?(\w+)", flat(output))
+
+
+@pytest.mark.parametrize(("deadline_s", "timeouts"), [(60, []), (600, []), (601, ["601s"]), (2**31 - 1, ["2147483647s"])])
+def test_a_trial_waits_for_the_progress_deadline_and_at_least_ten_minutes(deadline_s, timeouts):
+    one = workload(**PROBES)
+    one["spec"]["progressDeadlineSeconds"] = deadline_s
+    assert trial_timeouts([one]) == timeouts
+
+
+def test_a_chosen_trial_timeout_wins():
+    one = workload(**PROBES, env=[{"name": "LEASEHOLD_TRIAL_TIMEOUT", "value": "2m"}])
+    one["spec"]["progressDeadlineSeconds"] = 3600
+    assert trial_timeouts([one]) == ["2m"]
+    assert trial_timeouts([one], "--trial-timeout=30s") == ["30s"]
+    assert call([one], "--trial-timeout=soon").returncode == 2
+
+
 def test_each_field_of_the_old_probes_is_replaced_or_null():
     output = flat(inject([workload(**PROBES)]))
     assert "startupProbe: httpGet: path: /livez port: leasehold periodSeconds: 1 timeoutSeconds: 7 failureThreshold: 60 exec: null" in output

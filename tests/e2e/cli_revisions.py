@@ -100,10 +100,18 @@ class Revisions(Workers):
     @pytest.mark.timed
     def test_an_old_worker_replaces_one_that_is_never_ready(self) -> None:
         self.start_proven("old", "--slots", "1")
-        self.start("bad", "--revision", "bad", "--healthy-after", "200ms", "--slots", "1", *NEVER_READY)
+        self.start("bad", "--revision", "bad", "--healthy-after", "200ms", "--slots", "1", "--trial-timeout", "1s", *NEVER_READY)
         self.works("old", self.works("bad")[0])
         self.assertNotIn("is proven", self.log("bad"))
         self.assert_no_overlap("old", "bad")
+
+    @pytest.mark.timed
+    def test_the_log_and_status_explain_a_prolonged_trial(self) -> None:
+        self.environment["LEASEHOLD_TRIAL_TIMEOUT"] = "20m"
+        self.start("slow", "--revision", "slow", *NEVER_READY)
+        line = "has not been ready yet, and may be migrating: its trial lasts up to 20m5s.*roll back"
+        wait_for(lambda: re.search(line, self.log("slow")), lambda: self.log("slow"))
+        wait_for(lambda: re.search(line, self.leasehold("status", "g").stderr), "the line of status")
 
     @pytest.mark.timed
     def test_a_stranded_leader_is_unready_until_the_server_accepts_it(self) -> None:

@@ -26,6 +26,7 @@ RECORD_S, SCRAPE_S = 10, 2.5
 STEPS, STEP_S = 24, 30
 PATIENCE_S = 180
 SHORT = ("--lease-duration", "5s")
+SHORT_TRIAL = ("--trial-timeout", "30s")
 NEVER_READY = ("--readiness-probe", json.dumps({"exec": {"command": ["false"]}, "periodSeconds": 2, "failureThreshold": 1}))
 DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
@@ -143,8 +144,8 @@ STORIES = {
 
     "failed_trial": (fail_trial, "RolloutStuck Dashboard"),
     "failed_trial_of_slots": (lambda g: fail_trial(g, "--slots", "2", count=2), "RolloutStuck Dashboard"),
-    "unready_in_trial": (lambda g: roll_out(g, *NEVER_READY), "RolloutStuck Dashboard"),
-    "unready_in_first_trial": (lambda g: g.start("--revision", "a", *NEVER_READY), "RolloutStuck WorkerNotReady Dashboard"),
+    "unready_in_trial": (lambda g: roll_out(g, *SHORT_TRIAL, *NEVER_READY), "RolloutStuck Dashboard"),
+    "unready_in_first_trial": (lambda g: g.start("--revision", "a", *SHORT_TRIAL, *NEVER_READY), "RolloutStuck WorkerNotReady Dashboard"),
     "failed_check": (lambda g: roll_out(g, "--check", "false", "--check-interval", "2s", "--check-failures", "1"), "RolloutStuck Dashboard"),
     "unready_worker": (lambda g: lead(g, *NEVER_READY), "WorkerNotReady Dashboard"),
     "cut_off": (cut_off, "StandbyCutOff Dashboard"),

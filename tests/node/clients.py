@@ -19,14 +19,13 @@ from website import Website
 GIVE_UP_S = 30  # Helm's timeout for a broken version; a good one needs less
 WATCH_S = 100  # for a second trial. The failed container restarts several times meanwhile
 BRIEF_S = 60  # a second or two on an idle node, but a busy kubelet is slow to report that the new leader is ready
-DEADLINE_S = 120  # an interruption that takes the whole deadline of a trial
 STARTUP_PROBE = {"tcpSocket": {"port": "http"}, "periodSeconds": 1, "failureThreshold": 300}
 Story = Callable[[Website], None]
 
 
-def ensure_brief(site: Website, since: float, limit_s: float = BRIEF_S) -> None:
+def ensure_brief(site: Website, since: float) -> None:
     failed_s = site.client.failed_s(since)
-    ensure(failed_s < limit_s, f"requests have failed for {failed_s:.1f} s")
+    ensure(failed_s < BRIEF_S, f"requests have failed for {failed_s:.1f} s")
 
 
 def ensure_helm_fails(change: Callable[[], object]) -> None:
@@ -112,14 +111,19 @@ def other_container(site: Website) -> None:
 
 
 def never_ready(site: Website) -> None:
-    """The startup probe passes at once, and would have allowed five minutes."""
-    old, since = site.place.names(), now()
+    """The startup probe passes at once, and would have allowed five minutes. Only a rollback ends the trial before its ten minutes."""
+    old = site.place.names()
     site.values["startupProbe"] = STARTUP_PROBE
     site.spoil("2")
     failing_upgrade(site, "2")
     await_startups(site, "2", 1)
+    [tried] = site.started_in("2")
+    wait_for(lambda: "may be migrating" in site.place.kubectl("logs", tried, "-c", NAME), "the trial to be prolonged", PATIENCE_S, 1)
+
+    since = now()
+    site.helm("rollback", NAME)
     ensure_old_pods_serve(site, "1", old)
-    ensure_brief(site, since, DEADLINE_S)
+    ensure_brief(site, since)
 
 
 def unready(site: Website) -> None:

@@ -23,7 +23,7 @@ const struct rule flags_rules[] = {
     { "run", "--pause-limit", RULE_IDLE_WITHOUT, "--on-outage=pause", NULL },
     { "run", "--warm-announces", RULE_IDLE_WITHOUT, "--warm", NULL },
     { "run", "--cleanup-timeout", RULE_IDLE_WITHOUT, "--cleanup", NULL },
-    { "run", "--healthy-after", RULE_IDLE_WITHOUT, "--revision", NULL },
+    { "run", "--healthy-after, --trial-timeout", RULE_IDLE_WITHOUT, "--revision", NULL },
     { "run", "--unready-if-stranded", RULE_IDLE_WITH, "--warm", "a program on standby may serve requests" },
     { "run", "--check-as", RULE_IDLE_WITHOUT, "--check", NULL },
     { "run", "--selector", RULE_IDLE_WITHOUT, "--one-of, --slots", NULL },

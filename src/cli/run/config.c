@@ -11,6 +11,7 @@
 
 enum { ONCE_EVERY_MIN_S = 2, SKIPPED_STATUS_MAX = 255 };
 #define HEALTHY_AFTER_NS (5 * NS_PER_S)
+#define TRIAL_TIMEOUT_NS (600 * NS_PER_S) /* the default of progressDeadlineSeconds */
 /* So long a worker counts as starting, beyond the time that its probes allow. It is the default of progressDeadlineSeconds. */
 #define START_LIMIT_NS (600 * NS_PER_S)
 #define CLEANUP_TIMEOUT_NS (2 * NS_PER_S)
@@ -237,13 +238,14 @@ static bool read_once_every(struct run_config *c, const struct arguments *a, cha
 
 /* Returns how long after the beginning of a term the worker must pass its probes. With `has_started`: how long after it has passed its
  * startup probe. */
-static int64_t startup_ns(const struct run_config *c, bool has_started)
+static int64_t startup_ns(const struct run_config *c, bool has_started, int64_t trial_timeout_ns)
 {
     int64_t ns = vitals_start_limit_ns(c->vitals, has_started);
     bool awaits_startup_probe = !has_started && c->vitals[VITAL_STARTUP].action != VITAL_NONE;
     /* The numbers of a readiness probe are not meant as a limit for the start, nor is the short lease of fast failover. */
+    int64_t usual_ns = 2 * (election_settings_slow_lease_ns(&c->election) - c->election.grown_lease_ns);
     if (c->vitals[VITAL_READINESS].action != VITAL_NONE && !awaits_startup_probe)
-        ns = time_max(ns, 2 * (election_settings_slow_lease_ns(&c->election) - c->election.grown_lease_ns));
+        ns = time_max(ns, time_min(usual_ns, trial_timeout_ns));
     if (c->check)
         ns = time_max(ns, time_min(c->health.interval_ns, VITALS_START_MAX_NS / CHECK_FAILURES_MAX) * (c->health.failures_max + 1));
     return ns + c->half_deadline_ns + c->supervisor.cleanup_timeout_ns;
@@ -252,9 +254,14 @@ static int64_t startup_ns(const struct run_config *c, bool has_started)
 static bool read_revision(struct run_config *c, const struct arguments *a, char message[FLAGS_MESSAGE_MAX])
 {
     const char *revision = a->values[FLAG_REVISION];
+    int64_t timeout_ns = TRIAL_TIMEOUT_NS;
+    if (!flags_read_duration(a, FLAG_TRIAL_TIMEOUT, &timeout_ns, message))
+        return false;
+
     struct rollout_settings *s = &c->rollout;
-    *s = (struct rollout_settings){ .startup_ns = startup_ns(c, false),
-                                    .after_startup_ns = startup_ns(c, true),
+    *s = (struct rollout_settings){ .startup_ns = startup_ns(c, false, timeout_ns),
+                                    .after_startup_ns = startup_ns(c, true, timeout_ns),
+                                    .trial_timeout_ns = c->vitals[VITAL_READINESS].action != VITAL_NONE ? timeout_ns : 0,
                                     .healthy_after_ns = HEALTHY_AFTER_NS,
                                     .lease_ns = election_settings_usual_lease_ns(&c->election),
                                     .renew_interval_ns = c->election.renew_interval_ns };

@@ -156,6 +156,8 @@ void rollout_see(struct rollout *r, struct rollout_lock *lock, const struct reco
         lock->follows_without_revision = true;
     else if (another_holds && (holder == ROLLOUT_PROVEN || has_looked))
         lock->follows_without_revision = false;
+    if (another_holds && holder == ROLLOUT_PROVEN)
+        lock->follows_proven = !rollout_is_own_revision(r, lock);
 }
 
 static void follow(int64_t *since_ns, bool holds, int64_t now_ns)
@@ -172,6 +174,8 @@ void rollout_see_worker(struct rollout *r, struct rollout_worker worker, int64_t
         r->loading_ns = time_min(now_ns - r->term_began_ns, LEARNED_STARTUP_MAX_MS * NS_PER_MS);
     r->worker = worker;
     r->was_ready = worker.runs && (r->was_ready || worker.is_ready);
+    if (worker.is_ready && !r->first_ready_ns)
+        r->first_ready_ns = now_ns;
     follow(&r->started_since_ns, worker.has_started, now_ns);
     follow(&r->passes_since_ns, worker.passes, now_ns);
 }
@@ -198,17 +202,29 @@ void rollout_begin_term(struct rollout *r, int64_t now_ns)
 {
     r->term_began_ns = now_ns;
     r->loading_ns = 0;
+    r->first_ready_ns = 0;
     r->have_others_failed = false;
 }
 
 /* ---- standbys ---- */
 
+/* If no Pod is available, Kubernetes keeps those on trial until a Pod of the repair or the rollback is ready. But a Pod that only replaces
+ * one of an earlier revision, as in a drain, must not stop a migration. */
+static bool may_cut_trial_short(const struct rollout *r, const struct revisions *note)
+{
+    bool was_interrupted = note->interrupts && revisions_find(&note->proven, r->settings.revision);
+    return note->prolonged_to_s > 0 && !was_interrupted && !revisions_find(&note->tried, r->settings.revision);
+}
+
 enum rollout_obstacle rollout_obstacle(const struct rollout *r, const struct rollout_lock *lock, int64_t now_ns)
 {
     enum rollout_holder holder = rollout_holder(&lock->note, &lock->record);
     bool is_own = rollout_is_own_revision(r, lock), is_held = lock->record.kind == RECORD_HELD;
-    if (is_held && holder == ROLLOUT_ON_TRIAL)
-        return is_own ? ROLLOUT_OWN_TRIAL : ROLLOUT_OTHER_TRIAL;
+    bool is_on_trial = is_held && holder == ROLLOUT_ON_TRIAL;
+    if (is_on_trial && is_own)
+        return lock->note.prolonged_to_s > 0 ? ROLLOUT_OWN_TRIAL_IS_PROLONGED : ROLLOUT_OWN_TRIAL;
+    if (is_on_trial && !may_cut_trial_short(r, &lock->note))
+        return ROLLOUT_OTHER_TRIAL;
     if (is_held && is_own)
         return holder == ROLLOUT_OVERDUE ? ROLLOUT_OWN_TRIAL_IS_OVERDUE : ROLLOUT_OWN_REVISION_LEADS;
 
@@ -282,14 +298,43 @@ bool rollout_may_end_trial(const struct rollout *r, const struct rollout_lock *l
 
 /* ---- the holder ---- */
 
-int64_t rollout_deadline_ns(const struct rollout *r)
+/* Returns how long after the beginning of its term our worker should pass its probes, without the time for loading. */
+static int64_t usual_start_ns(const struct rollout *r)
 {
     int64_t startup_ns = r->settings.startup_ns;
     if (r->started_since_ns) /* the unused time of the startup probe lapses */
         startup_ns = time_min(startup_ns, r->started_since_ns - r->term_began_ns + r->settings.after_startup_ns);
 
     int64_t learned_ns = time_min(INT64_C(2) * r->start_ms, LEARNED_STARTUP_MAX_MS) * NS_PER_MS;
-    return time_sum(time_max(startup_ns, learned_ns), time_sum(r->loading_ns, r->settings.healthy_after_ns));
+    return time_max(startup_ns, learned_ns);
+}
+
+/* The same for a trial that is prolonged. Its unused time lapses at the first readiness. */
+static int64_t prolonged_start_ns(const struct rollout *r)
+{
+    if (r->is_proven)
+        return 0;
+    if (!r->first_ready_ns)
+        return r->settings.trial_timeout_ns;
+
+    int64_t needed_ns = r->first_ready_ns - r->term_began_ns - r->loading_ns;
+    return time_min(r->settings.trial_timeout_ns, needed_ns + r->settings.after_startup_ns);
+}
+
+static int64_t deadline_after(const struct rollout *r, int64_t start_ns)
+{
+    return time_sum(start_ns, time_sum(r->loading_ns, r->settings.healthy_after_ns));
+}
+
+int64_t rollout_deadline_ns(const struct rollout *r)
+{
+    return deadline_after(r, time_max(usual_start_ns(r), prolonged_start_ns(r)));
+}
+
+static bool is_prolonged(const struct rollout *r, int64_t now_ns)
+{
+    bool is_slow = now_ns - r->term_began_ns >= time_sum(usual_start_ns(r), r->loading_ns);
+    return is_slow && !r->first_ready_ns && prolonged_start_ns(r) > usual_start_ns(r);
 }
 
 static bool is_late(const struct rollout *r, int64_t now_ns)
@@ -358,7 +403,8 @@ void rollout_write(const struct rollout *r, const struct rollout_lock *lock, uin
     memcpy(own.name, r->settings.revision, sizeof own.name);
     memcpy(note->revision, own.name, sizeof own.name);
     note->nonce = nonce;
-    note->is_overdue = false;
+    note->is_overdue = note->interrupts = false;
+    note->prolonged_to_s = 0;
     if (r->is_proven || is_healthy(r, now_ns)) {
         write_proof(r, own, now_ns, note);
         return;
@@ -378,6 +424,10 @@ void rollout_write(const struct rollout *r, const struct rollout_lock *lock, uin
 
     bool has_failed = r->have_others_failed || is_late(r, now_ns) || is_hopeless(r, now_ns);
     note->is_overdue = write->purpose == ELECTION_RENEW && has_failed;
+    if (write->purpose == ELECTION_RENEW && !has_failed && is_prolonged(r, now_ns)) {
+        note->prolonged_to_s = (int)time_min(rollout_deadline_ns(r) / NS_PER_S, REVISIONS_NUMBER_MAX);
+        note->interrupts = lock->follows_proven;
+    }
 }
 
 void rollout_add_transfer(char command[MESSAGE_MAX], const char *group, const char *to, const char *namespace_, const struct dialect *d,

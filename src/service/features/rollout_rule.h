@@ -7,6 +7,9 @@
  *
  * A trial is overdue before its deadline if too little time is left for the worker to become healthy.
  *
+ * A worker that has not been ready yet may be migrating, and the kubelet would let it finish. So when the time of its probes is over, its
+ * trial is prolonged until --trial-timeout. Only a repair or a rollback may take over meanwhile.
+ *
  * For a Pod, only what has happened since its creation counts. A healthy worker of its revision makes it proven, for good. A trial of its
  * revision keeps it from requesting one. Only the holder writes the note (wire/revisions.h), together with its record. A candidate compares
  * the times in it with its Pod's, so a container that restarts needs no memory. What a candidate sees happen counts without any clock.
@@ -21,11 +24,15 @@
 #include "wire/own_pod.h"
 #include "wire/revisions.h"
 
+/* A StatefulSet replaces no Pod while one is unready. */
+#define ROLLOUT_PROLONGED_ADVICE "if the version is broken, roll back or release a repair, and in a StatefulSet then delete that Pod"
+
 struct rollout_settings {
     char revision[REVISIONS_NAME_MAX + 1];
     int64_t created_us;       /* of the Pod, as Unix time; 0: not known, so that no earlier proof counts, but each earlier trial */
     int64_t startup_ns;       /* how long the worker may take to pass its probes */
     int64_t after_startup_ns; /* how long at most once it has passed its startup probe */
+    int64_t trial_timeout_ns; /* how long a trial waits for its first readiness; 0: it has no readiness probe */
     int64_t healthy_after_ns; /* how long it must pass them */
     int64_t lease_ns;         /* election_settings_usual_lease_ns() */
     int64_t renew_interval_ns;
@@ -51,6 +58,7 @@ struct rollout {
     int64_t term_began_ns;    /* of the last term, with any lock */
     int64_t loading_ns;       /* how much of that term the worker has spent loading */
     int64_t started_since_ns; /* worker.has_started; 0: it is false */
+    int64_t first_ready_ns;   /* when a worker was first ready in that term; 0: none was */
     int64_t passes_since_ns;  /* worker.passes; 0: it is false */
     int64_t unready_until_ns; /* on trial, after worker.passes has become false */
     bool was_ready;           /* the present worker */
@@ -89,6 +97,7 @@ struct rollout_lock {
     struct revisions note;         /* the last one that could be read, so it outlasts a deletion of the lock; each entry has its time */
     bool was_tried;                /* a trial of our revision has begun since the creation of our Pod */
     bool follows_without_revision; /* the last other holder had no revision, and we have not returned the lock to it yet */
+    bool follows_proven;           /* another revision has held the lock with a proof */
     int overdue_records;           /* how many renewals in a row have shown an overdue trial */
 };
 
@@ -107,6 +116,7 @@ enum rollout_obstacle {
     ROLLOUT_OTHER_TRIAL,
     ROLLOUT_OWN_REVISION_LEADS,
     ROLLOUT_OWN_TRIAL_IS_OVERDUE,
+    ROLLOUT_OWN_TRIAL_IS_PROLONGED,
     ROLLOUT_OWN_TRIAL,
 };
 

@@ -25,6 +25,11 @@ trace_mutation(rollout_outlasts_failed_container service rollout_rule)
 trace_mutation(rollout_continues_without_hope service rollout_rule)
 trace_mutation(rollout_gives_up_early service rollout_rule)
 
+# The wait for the first readiness.
+foreach(name cuts_migration repair_waits old_pod_cuts_migration)
+  trace_mutation(rollout_${name} run trials)
+endforeach()
+
 # What `status` says about a trial.
 trace_mutation(hint_names_terminating_pod cli status_hints)
 target_link_options(mutant_hint_names_terminating_pod PRIVATE $<TARGET_PROPERTY:test_cli_status_hints,LINK_OPTIONS>)

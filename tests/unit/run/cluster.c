@@ -11,10 +11,10 @@ enum { NODE_GRACE_MS = 50 * SECOND }; /* --node-monitor-grace-period */
 void cluster_open(struct cluster *k)
 {
     static const char *const leases[] = { "g", "g-0", "g-1" };
-    snprintf(k->words, sizeof k->words, "g --healthy-after %dms%s%s%s%s%s%s%s --readiness-probe " PROBE "}", k->healthy_after_ms,
-             k->has_short_lease ? " --stop-timeout 4s" : "", k->is_warm ? " --warm" : "", k->announces ? " --warm-announces" : "",
-             k->groups > 1 ? " --slots 2" : "", k->has_label ? " --label-pod " LABEL_KEY "=leader" : "",
-             k->outlives ? " --outlive 30s --outlive-key-file /unused" : "",
+    snprintf(k->words, sizeof k->words, "g --trial-timeout 30s --healthy-after %dms%s%s%s%s%s%s%s --readiness-probe " PROBE "}",
+             k->healthy_after_ms, k->has_short_lease ? " --stop-timeout 4s" : "", k->is_warm ? " --warm" : "",
+             k->announces ? " --warm-announces" : "", k->groups > 1 ? " --slots 2" : "",
+             k->has_label ? " --label-pod " LABEL_KEY "=leader" : "", k->outlives ? " --outlive 30s --outlive-key-file /unused" : "",
              k->has_startup_probe ? " --startup-probe " PROBE ",\"failureThreshold\":8}" : "");
     k->stage.step_ms = CLUSTER_STEP_MS;
     k->stage.about = k->words;

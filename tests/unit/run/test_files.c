@@ -12,7 +12,7 @@
 
 enum { S = 1000, HEALTHY_MS = 10 * S, LONG_MS = 400 * S };
 
-#define READINESS " --readiness-probe {\"exec\":{\"command\":[\"p\"]},\"periodSeconds\":1}"
+#define READINESS " --trial-timeout 30s --readiness-probe {\"exec\":{\"command\":[\"p\"]},\"periodSeconds\":1}"
 
 static struct stage stage;
 static struct copy *const b = &stage.copies[0], *const c = &stage.copies[1], *const next = &stage.copies[2], *const a = &stage.copies[3];

@@ -82,7 +82,7 @@ static void a_broken_release_is_tried_for_two_usual_leases(void **state)
     (void)state;
     start(a, GROWN READINESS " --revision old");
     b->program.is_never_ready = true;
-    copy_start(&stage, b, "b", GROWN READINESS " --revision new");
+    copy_start(&stage, b, "b", GROWN READINESS " --revision new --trial-timeout 30s");
     AWAIT(works(b), CALM_MS);
     stage_run(&stage, 2 * USUAL_LEASE_MS);
     EXPECT(works(b));

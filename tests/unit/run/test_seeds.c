@@ -51,6 +51,7 @@ static const char *const samples[] = {
     "--readiness-probe" PROBE,
     "--revision r",
     "--healthy-after 1s --revision r",
+    "--trial-timeout 20s --revision r",
     "--unready-if-stranded",
     "--cleanup c",
     "--cleanup-timeout 500ms --cleanup c",

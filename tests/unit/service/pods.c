@@ -50,6 +50,7 @@ static void start_container(struct pods *p, struct pod *pod)
 
     copy_configure(&p->stage, pod->copy, pod->name, words);
     pod->copy->line.config.rollout.startup_ns = PODS_STARTUP_MS * NS_PER_MS;
+    pod->copy->line.config.rollout.trial_timeout_ns = PODS_STARTUP_MS * NS_PER_MS;
     pod->copy->line.config.rollout.created_us = pod->created_us;
     pod->copy->machine = pod->machine;
     copy_launch(pod->copy);
