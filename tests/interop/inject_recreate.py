@@ -1,4 +1,4 @@
-"""`leasehold inject --live --recreate` with the real server and controllers, under deploy/stay-wrapped-policy.yaml.
+"""The strategy and the history under `leasehold inject --live`, with the real server and controllers, and deploy/stay-wrapped-policy.yaml.
 
     tests/pytest tests/interop/inject_recreate.py
 """
@@ -58,6 +58,21 @@ def test_a_stuck_rollout_is_switched_to_recreate_and_back(kubelet: Kubelet, way:
     assert_one_worker(user)
 
 
+@pytest.mark.parametrize("way", WAYS)
+def test_an_undo_finds_only_converted_versions(kubelet: Kubelet, way: str) -> None:
+    user = user_of(kubelet, way)
+    user.install()
+    user.convert()
+    assert user.workload()["spec"]["revisionHistoryLimit"] == 10
+    assert all("/.leasehold/" in str(one["spec"]["template"]) for one in user.items("ReplicaSet"))
+
+    release(user, "2")
+    user.settle()
+    user.must(user.kubectl(f"rollout undo deployment/{user.name}"))
+    user.settle()
+    assert tags_of(user) == ["1"] * 3
+
+
 def test_a_quick_second_release_is_a_second_step(kubelet: Kubelet) -> None:
     user = User(kubelet, "kubectl")
     user.install()
@@ -77,6 +92,7 @@ def test_the_way_back_ends_the_wait_for_a_lost_node(kubelet: Kubelet) -> None:
     user.convert("--recreate")
     kubelet.lose_node(user.items("Pod")[0])
     user.settle()
+    release(user, "1", "--recreate")  # it replaces no Pod, although the server has added its defaults
     user.tag = "2"
     assert "has outlasted its grace period" in user.inject_live("--replicas=3", "--recreate").stderr
     assert tags_of(user) == ["1"] * 4

@@ -6,6 +6,8 @@
 """
 from __future__ import annotations
 
+import json
+import shlex
 from collections.abc import Callable, Sequence
 from typing import Any
 
@@ -246,12 +248,17 @@ class Order:
         if user.is_converted():
             self.bypass(self.undo_rollout if user.tool == "kubectl" else lambda: user.type(f"helm rollback reports 1 -n {user.namespace}"))
 
+    def restore_template(self) -> Done:
+        """As `rollout undo` does in a Deployment that has kept its unconverted revision."""
+        patch = [{"op": "replace", "path": "/spec/template", "value": self.user.manifests()[1]["spec"]["template"]}]
+        return self.user.kubectl(f"patch {self.user.kind}/{self.user.name} --type=json -p {shlex.quote(json.dumps(patch))}")
+
     def update_during_undo(self) -> None:
         if not self.user.has_standbys():
             return
         self.settle()
         with self.user.kubelet.pulling_images(self.user.namespace):
-            self.bypass(self.undo_rollout)
+            self.bypass(self.restore_template)
             self.user.await_rest()
             self.update()
             self.user.await_controllers()
