@@ -101,8 +101,8 @@ void risks_prepare(struct inject *j)
  */
 static bool asks_for_standbys(const struct inject *j)
 {
-    int replicas = j->request->final_replicas ? j->request->final_replicas : inject_planned_replicas(j);
-    return replicas > 1 || j->request->replicas > 1 || (replicas == 0 && j->with_standbys);
+    int later = j->request->defers_risks ? 0 : j->request->final_replicas, now = inject_planned_replicas(j);
+    return now > 1 || later > 1 || (now == 0 && j->with_standbys);
 }
 
 /* ---- refusal or warning ---- */
