@@ -135,7 +135,7 @@ def test_only_a_deployment_without_warm_reports_a_stranded_leader(step):
     assert flat(inject(*step)).count(STRANDED) == 1
     assert "--unready-if-stranded" not in inject(*step)
     assert "STRANDED" not in inject(*step, "--warm")
-    assert "STRANDED" not in inject(*step, text=APP.replace("kind: Deployment", "kind: StatefulSet"))
+    assert "STRANDED" not in inject(*step, "--accept=stateful-set", text=APP.replace("kind: Deployment", "kind: StatefulSet"))
 
 
 def test_a_second_pass_decides_again_about_a_stranded_leader():

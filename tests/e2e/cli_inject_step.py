@@ -300,7 +300,7 @@ def test_only_the_first_step_has_our_sync_option(own, first):
 def test_a_stateful_set_keeps_an_old_pod_for_the_trial(strategy, result):
     application = workload("StatefulSet")
     application["spec"]["updateStrategy"] = strategy
-    assert f"updateStrategy: {result} " in flat(inject([application], "--replicas=3")) + " "
+    assert f"updateStrategy: {result} " in flat(inject([application], "--replicas=3", "--accept=stateful-set")) + " "
 
 
 # ---- printed commands -----------------------------------------------------------------------------------------------

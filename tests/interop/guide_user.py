@@ -138,7 +138,8 @@ class User:
         """Types the guide's update, with these options in place of its --live, --namespace and --replicas."""
         command = self.adapt(re.sub(r" +(--post-renderer-args=)?--(live|namespace=shop|replicas.3)", "", UPDATES[self.tool]))
         prefix = "" if self.tool == "kubectl" else "--post-renderer-args="
-        words = [prefix + option for option in options]
+        accepted = ["--accept=stateful-set"] if self.kind == "StatefulSet" else []
+        words = [prefix + option for option in (*accepted, *options)]
         return self.type(command.replace(f"{prefix}--image", " ".join([*words, f"{prefix}--image"])).replace("REGISTRY/", ""))
 
     def inject_live(self, *options: str) -> Done:

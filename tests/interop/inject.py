@@ -42,10 +42,11 @@ class Application:
 
     def __init__(self, server, namespace, workload, *apply_options):
         self.server, self.namespace, self.workload, self.apply_options = server, namespace, workload, apply_options
+        self.accepted = ["--accept=stateful-set,headless-service"] if workload.startswith("StatefulSet/") else []
         add_namespace(server, namespace)
 
     def inject(self, text, *options):
-        done = run_inject(text, *options)
+        done = run_inject(text, *self.accepted, *options)
         assert done.returncode == 0, done.stderr
         return done.stdout
 

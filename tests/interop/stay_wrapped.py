@@ -372,7 +372,7 @@ class Chart:
         self.helm("upgrade", "--install", "web", "./web", *flags)
 
     def inject(self, *options):
-        words = [*([] if self.is_4 else ["inject"]), "--image=leasehold:test", *options]
+        words = [*([] if self.is_4 else ["inject"]), "--image=leasehold:test", *self.app.accepted, *options]
         is_first_step = self.is_4 and "--replicas=3" not in options
         self.upgrade("--post-renderer=leasehold", *(f"--post-renderer-args={word}" for word in words), *["--server-side=false"] * is_first_step)
 
