@@ -210,8 +210,8 @@ static void check_kind(struct version *v, json_int_t first_ordinal)
     if (tree_is(v->workload, "kind", "StatefulSet"))
         add(v, RISK_STATEFUL_SET, "",
             json_sprintf("with standbys, the worker leaves Pod %s-%lld, and loses any data and clients that depend on that host name; "
-                         "also, a rollout starts the worker twice, and the old version can return after a migration: change to a "
-                         "Deployment with Recreate and `hostname: %s-%lld` (" INJECT_POD_NAME_PAGE "); if none of this matters",
+                         "also, the old version can return after a migration, and a StatefulSet starts its worker twice in a rollout: "
+                         "change to a Deployment with Recreate and `hostname: %s-%lld` (" INJECT_POD_NAME_PAGE "); if none of this matters",
                          name, first_ordinal, name, first_ordinal));
 }
 

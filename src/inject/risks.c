@@ -102,7 +102,8 @@ void risks_prepare(struct inject *j)
 static bool asks_for_standbys(const struct inject *j)
 {
     int later = j->request->defers_risks ? 0 : j->request->final_replicas, now = inject_planned_replicas(j);
-    return now > 1 || later > 1 || (now == 0 && j->with_standbys);
+    bool stays_idle = j->with_standbys && running_replicas(j->workload) == 0 && !j->request->final_replicas;
+    return now > 1 || later > 1 || stays_idle;
 }
 
 /* ---- refusal or warning ---- */

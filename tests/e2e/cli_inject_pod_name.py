@@ -3,6 +3,7 @@ import pytest
 from e2e.live_world import IMAGE, LABELS, SERVICE, check, open_namespace, pod_of, refusal, step, thing, workload
 
 GOAL = "--replicas=3"
+ACCEPTED = {"annotations": {"leasehold.dev/accept": "stateful-set,headless-service,missing-service"}}
 NAME, INDEX = "statefulset.kubernetes.io/pod-name", "apps.kubernetes.io/pod-index"
 DANGER = "with standbys, the worker leaves Pod web-0, and loses any data and clients that depend on that host name"
 FROM_FIVE = {"ordinals": {"start": 5}}
@@ -10,7 +11,7 @@ CLAIMS = {"volumeClaimTemplates": [{"metadata": {"name": "data"}}]}
 
 
 def stateful(**fields):
-    return workload("StatefulSet", serviceName="peers", **fields)
+    return workload("StatefulSet", ACCEPTED, serviceName="peers", **fields)
 
 
 def service(name, selector, **spec):
@@ -30,6 +31,7 @@ def settings(name, text):
 
 
 SET = stateful()
+UNACCEPTED = workload("StatefulSet", serviceName="peers")
 PINNED = service("front", {**LABELS, NAME: "web-0"})
 HEADLESS = service("peers", LABELS, clusterIP="None")
 POD_NAME = field("POD_NAME")
@@ -49,39 +51,32 @@ def warnings(here, inputs, *options):
     return [line.partition("warning: ")[2] for line in done.stderr.splitlines() if "warning: " in line]
 
 
-def further_warnings(here, inputs, *options):
-    first, *others = warnings(here, inputs, *options)
-    assert first.startswith("with standbys, the worker leaves Pod web-")
-    return others
+# ---- the risk of each StatefulSet ----
 
 
-# ---- the warning for each StatefulSet ----
-
-
-@pytest.mark.parametrize("options", [(), (GOAL,)])
-def test_both_steps_begin_with_the_danger(here, options):
-    (warning,) = warnings(here, [SET], *options)
+def test_the_first_step_begins_with_the_danger(here):
+    warning, _ = warnings(here, [UNACCEPTED, PINNED])
     assert warning.startswith(DANGER) and "inject.md#the-name-of-the-pod" in warning and "starts its worker twice in a rollout" in warning
 
 
-@pytest.mark.parametrize("options", [(), (GOAL,)])
-def test_the_live_commands_warn_once_before_the_first_step(here, options):
-    here.run(SET)
-    said = "\n".join(step(here, [SET], *options)[1])
-    assert "first step" in said and said.count(DANGER) == 1
-    assert check(here, [SET], *options).count(DANGER) == 1
+@pytest.mark.parametrize(("options", "status"), [((), 0), ((GOAL,), 1)])
+def test_the_live_commands_name_it_once_before_the_first_step(here, options, status):
+    here.run(UNACCEPTED)
+    done = here.live("inject", [UNACCEPTED], *options)
+    assert (done.returncode, done.stderr.count(DANGER)) == (status, 1)
+    assert check(here, [UNACCEPTED], *options, status=status).count(DANGER) == 1
 
 
 def test_no_warning_without_a_way_to_standbys(here):
     target = {"kind": "StatefulSet", "name": "web"}
     assert warnings(here, [workload(container={"env": [field("ID")]})], GOAL) == []
-    assert warnings(here, [SET, thing("HorizontalPodAutoscaler", "one", spec={"scaleTargetRef": target, "maxReplicas": 1})]) == []
-    assert warnings(here, here.offline([SET])) == []
+    assert warnings(here, [UNACCEPTED, thing("HorizontalPodAutoscaler", "one", spec={"scaleTargetRef": target, "maxReplicas": 1})]) == []
+    assert warnings(here, here.offline([UNACCEPTED])) == []
 
-    here.run(SET)
-    assert DANGER not in str(step(here, [SET], "--replicas=1")[1])
-    here.run_converted(SET)
-    assert DANGER not in str(step(here, [SET])[1])
+    here.run(UNACCEPTED)
+    assert DANGER not in str(step(here, [UNACCEPTED], "--replicas=1")[1])
+    here.run_converted(UNACCEPTED)
+    assert DANGER not in str(step(here, [UNACCEPTED])[1])
 
 
 # ---- what the input shows ----
@@ -111,7 +106,7 @@ def test_no_warning_without_a_way_to_standbys(here):
     ([SET, thing("List", "all", items=[settings("client", "web-0")])], "is named in ConfigMap client:"),
 ])
 def test_the_first_step_names_a_dependence(here, inputs, words):
-    (warning,) = further_warnings(here, inputs)
+    (warning,) = warnings(here, inputs)
     assert words in warning
 
 
@@ -129,7 +124,7 @@ def test_the_first_step_names_a_dependence(here, inputs, words):
     [stateful(**FROM_FIVE), PINNED, settings("client", "web-0")],
 ])
 def test_a_remedy_or_a_look_alike_gets_no_further_warning(here, inputs):
-    assert further_warnings(here, inputs, GOAL) == []
+    assert warnings(here, inputs, GOAL) == []
 
 
 def with_setting(pod, data=None, **container):
@@ -145,7 +140,7 @@ def with_setting(pod, data=None, **container):
     {"data": {"MONGODB_ADVERTISED_HOSTNAME": "web-0.peers"}},
 ])
 def test_an_announced_address_needs_more_than_an_alias(here, pod, setting):
-    (warning,) = further_warnings(here, with_setting(pod, **setting), GOAL)
+    (warning,) = warnings(here, with_setting(pod, **setting), GOAL)
     assert warning.endswith("hostAliases; these do not redirect clients, so let the worker announce that Service")
 
 
@@ -155,13 +150,13 @@ def test_an_announced_address_needs_more_than_an_alias(here, pod, setting):
     {"data": {"settings": "advertised.listeners=web:9092\nvoters=0@web-0.peers:9093"}},
 ])
 def test_an_alias_is_enough_beside_an_announced_service(here, setting):
-    assert further_warnings(here, with_setting(ALIAS, **setting), GOAL) == []
+    assert warnings(here, with_setting(ALIAS, **setting), GOAL) == []
 
 
 def test_our_own_output_is_no_dependence(here):
     probed = stateful(container={"livenessProbe": {"exec": {"command": ["sh", "-c", "ping $HOSTNAME"]}}})
-    assert further_warnings(here, [probed], GOAL, "--slots=2") == []
-    assert further_warnings(here, here.offline([probed], "--slots=2"), GOAL) == []
+    assert warnings(here, [probed], GOAL, "--slots=2") == []
+    assert warnings(here, here.offline([probed], "--slots=2"), GOAL) == []
 
 
 # ---- the refusal ----
