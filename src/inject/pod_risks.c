@@ -275,6 +275,12 @@ static json_t *arguments_after_update(const struct inject *j)
     return arguments;
 }
 
+/* Recreate is no new risk if the Pods start together already, or if the input has had it before. */
+static bool had_risk_of_recreate(json_t *old)
+{
+    return tree_number(old, "spec.strategy.rollingUpdate.maxSurge", 0) != 1 || inject_overrides_recreate(old);
+}
+
 void risks_check_pod(struct inject *j)
 {
     json_t *old = j->with_standbys, *served_ports = find_served_ports(j);
@@ -282,7 +288,7 @@ void risks_check_pod(struct inject *j)
                               .pod = inject_pods_of(old).spec,
                               .worker = running_wrapped_container(old),
                               .arguments = running_arguments(old),
-                              .starts_together = tree_number(old, "spec.strategy.rollingUpdate.maxSurge", 0) != 1,
+                              .starts_together = had_risk_of_recreate(old),
                               .served_ports = served_ports };
     struct version after = { .workload = j->workload,
                              .pod = j->pod,

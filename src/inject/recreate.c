@@ -8,11 +8,17 @@
 #define MARK "leasehold.dev/recreate"
 #define BY_OPTION "yes"  /* --live keeps Recreate if the option is forgotten */
 #define BY_INPUT "input" /* Recreate ends with the first manifest that has rolling updates */
+#define OVERRIDDEN "no"  /* the input has Recreate, but the workload has rolling updates by --recreate=no */
 
 /* The annotation alone does not count, since `kubectl rollout undo` can restore it in a workload that has rolling updates again. */
 bool inject_had_recreate(json_t *workload)
 {
     return tree_is(workload, "spec.strategy.type", "Recreate") && tree_annotation(workload, MARK)[0];
+}
+
+bool inject_overrides_recreate(json_t *workload)
+{
+    return strcmp(tree_annotation(workload, MARK), OVERRIDDEN) == 0;
 }
 
 static bool had_option(json_t *workload)
@@ -62,9 +68,11 @@ static bool keeps_option(const struct inject *j)
 /* Returns the annotation's value, or NULL. */
 static const char *mark_of(const struct inject *j)
 {
-    if (!j->recreates)
-        return defers_end(j) ? tree_annotation(j->request->running.workload, MARK) : NULL;
-    return j->request->recreate == INJECT_RECREATE_YES || keeps_option(j) ? BY_OPTION : BY_INPUT;
+    if (j->recreates)
+        return j->request->recreate == INJECT_RECREATE_YES || keeps_option(j) ? BY_OPTION : BY_INPUT;
+    if (defers_end(j))
+        return tree_annotation(j->request->running.workload, MARK);
+    return j->request->replicas && !j->was_wrapped && input_recreates(j) ? OVERRIDDEN : NULL;
 }
 
 static void refuse_stateful_set(struct inject *j)

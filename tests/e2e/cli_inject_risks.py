@@ -271,6 +271,15 @@ def test_an_option_of_a_second_pass_can_add_a_risk(here):
     assert said(here, output, "--recreate") == (1, ["init-containers"])
 
 
+def test_recreate_is_a_new_risk_only_if_the_input_had_rolling_updates(here):
+    rolling, recreating = with_init(strategy={}, image="web"), with_init(image="web")
+    here.run_converted(rolling, STANDBYS)
+    assert names_in(refusal(here, [recreating])) == ["init-containers"]
+
+    here.run_converted(recreating, STANDBYS, "--recreate=no")
+    step(here, [recreating])
+
+
 def test_the_second_step_is_refused_after_a_first_one(here):
     here.run_converted(EMPTY_DIR)
     assert names_in(refusal(here, [EMPTY_DIR], STANDBYS)) == ["empty-dir"]
