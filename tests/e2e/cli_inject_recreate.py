@@ -31,7 +31,7 @@ def here(tmp_path):
 
 def mode_of(objects):
     one = of_kind("Deployment", objects)
-    return one["spec"]["strategy"]["type"], one["spec"]["replicas"], MARK in one["metadata"].get("annotations", {})
+    return one["spec"]["strategy"]["type"], one["spec"]["replicas"], one["metadata"].get("annotations", {}).get(MARK, "no") != "no"
 
 
 def messages(here, inputs, *options):
