@@ -50,7 +50,7 @@ def test_many_services_in_the_input_and_in_the_cluster(tmp_path):
         assert here.live("preflight", [WEB, *others]).returncode == 0
 
 
-def test_many_risks_in_a_workload_and_its_services(tmp_path):
+def test_many_risks_in_a_workload_and_in_the_cluster(tmp_path):
     count = 5_000
     one = workload()
     one["spec"]["template"]["spec"]["containers"] += [{"name": f"c{i}", "image": "web", "ports": [{"containerPort": 81}]} for i in range(count)]
@@ -58,5 +58,5 @@ def test_many_risks_in_a_workload_and_its_services(tmp_path):
         here.run(WEB)
         here.server.add(*SERVICES[:count])
         here.wrapper = ["prlimit", f"--cpu={CPU_S}"]
-        done = here.live("inject", [one, *SERVICES[count:]], "--container=web", "--replicas=3")
+        done = here.live("inject", [one], "--container=web", "--replicas=3")
         assert "--accept=other-containers" in done.stderr and "--accept=missing-service" in done.stderr

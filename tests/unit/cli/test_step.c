@@ -70,6 +70,7 @@ static void describe(const char *input, const struct step_facts *f, const struct
 {
     struct inject j;
     struct inject_request request = step_request(f, s, *f->input->request);
+    request.accept = "stateful-set,default-account";
     convert(input, &request, &j);
     append_text(ret, MESSAGE_MAX, "%s", s->replicas ? "second" : "first");
     if (tree_get(j.workload, "spec.strategy"))
@@ -78,7 +79,8 @@ static void describe(const char *input, const struct step_facts *f, const struct
         append_text(ret, MESSAGE_MAX, " %d", (int)tree_number(j.workload, "spec.replicas", 0));
     if (tree_get(j.options, "--outlive"))
         append_text(ret, MESSAGE_MAX, " outlive");
-    if (tree_annotation(j.workload, "leasehold.dev/recreate")[0])
+    const char *mark = tree_annotation(j.workload, "leasehold.dev/recreate");
+    if (mark[0] && strcmp(mark, "no") != 0)
         append_text(ret, MESSAGE_MAX, " marked");
     if (s->warning[0])
         append_text(ret, MESSAGE_MAX, ", warning: %s", s->warning);
