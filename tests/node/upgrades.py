@@ -22,7 +22,7 @@ BROKEN = {"unready": "2", "exits": "exits"}  # the version of each event
 TIMETABLE = (*BROKEN, "rollout")  # their upgrades take the slots 0 to 8, and the rollbacks 10 to 15
 SLOT_S = 6
 ROUND_S = 18 * SLOT_S
-ROLLBACK_S = 10 * SLOT_S  # after the upgrade, on all sides
+ROLLBACK_S = 10 * SLOT_S  # after the upgrade, on all sides. Leasehold ends a trial after about 45 s
 OVERLOAD_ROUND_S = 36
 OVERLOAD_ROUNDS = 3
 LOOPS_PER_CORE = 4
@@ -60,7 +60,7 @@ def broken_upgrade(meter: Meter, side: Side, number: int) -> None:
 
     runs = side.event == "unready"  # an nginx that exits may do so between two samples
     meter.record(side, began, copies=2 if runs else 1, overlaps=runs and side.kind == ROLLING)
-    meter.check(side, serving == {"1"} or runs or not side.wrapped, "the old version did not serve again before the rollback")
+    meter.check(side, serving == {"1"} or not side.wrapped, "the old version did not serve again before the rollback")
 
 
 def play(meter: Meter, sides: list[Side], rounds: int, round_s: int, **more: float) -> None:
@@ -117,6 +117,7 @@ def main() -> int:
         for side in sides:
             if side.event == "unready":
                 side.spoil(BROKEN["unready"])
+                side.more_options = ("--trial-timeout=30s",)
         meter = Meter(options.json)
         await_quiet()
 
