@@ -65,6 +65,14 @@ static bool keeps_option(const struct inject *j)
     return is_unasked && (had_option(j->original) || !input_recreates(j));
 }
 
+/* For an output without Recreate. A second pass keeps the annotation as it is. */
+static bool overrides_input(const struct inject *j)
+{
+    if (j->was_wrapped)
+        return inject_overrides_recreate(j->original) && !tree_is(j->original, "spec.strategy.type", "Recreate");
+    return j->request->replicas && j->request->recreate == INJECT_RECREATE_NO && input_recreates(j);
+}
+
 /* Returns the annotation's value, or NULL. */
 static const char *mark_of(const struct inject *j)
 {
@@ -72,7 +80,7 @@ static const char *mark_of(const struct inject *j)
         return j->request->recreate == INJECT_RECREATE_YES || keeps_option(j) ? BY_OPTION : BY_INPUT;
     if (defers_end(j))
         return tree_annotation(j->request->running.workload, MARK);
-    return j->request->replicas && !j->was_wrapped && input_recreates(j) ? OVERRIDDEN : NULL;
+    return overrides_input(j) ? OVERRIDDEN : NULL;
 }
 
 static void refuse_stateful_set(struct inject *j)

@@ -279,6 +279,9 @@ def test_recreate_is_a_new_risk_only_if_the_input_had_rolling_updates(here):
     here.run_converted(recreating, STANDBYS, "--recreate=no")
     step(here, [recreating])
 
+    output = here.offline([recreating], STANDBYS, "--recreate=no")
+    assert here.offline(output) == output
+
 
 def test_the_second_step_is_refused_after_a_first_one(here):
     here.run_converted(EMPTY_DIR)
