@@ -11,16 +11,7 @@ from collections.abc import Callable
 import yaml
 from guides import await_only_ready_pods
 from page import PATIENCE_S, Page
-from place import (
-    ON_FIRST_NODE,
-    Object,
-    Place,
-    StampFolder,
-    container_of,
-    ensure,
-    now,
-    pod_of,
-)
+from place import ON_FIRST_NODE, Object, Place, StampFolder, container_of, ensure, now, pod_of
 from preflight import AdminsPage
 from support.overlap import Stamps
 from support.process import wait_for

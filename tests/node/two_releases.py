@@ -47,8 +47,12 @@ def output_of(leasehold: pathlib.Path, text: str, *options: str) -> str:
     return done.stdout
 
 
+def spec_of(place: Place) -> Object:
+    return dict(place.get("apis/apps/v1", f"deployments/{NAME}")["spec"])
+
+
 def strategy(place: Place) -> Object:
-    return dict(place.get("apis/apps/v1", f"deployments/{NAME}")["spec"]["strategy"])
+    return dict(spec_of(place)["strategy"])
 
 
 def install(app: Application, text: str, version: str, replicas: int = REPLICAS) -> None:
@@ -65,13 +69,27 @@ def await_version(app: Application, version: str, replicas: int = REPLICAS) -> N
     ensure(found == version, f"{leader} runs {found}, not {version}")
 
 
+def await_release(place: Place, lease: Object) -> None:
+    """The next term must follow a release. This follows the renewals, since the server forgets a version of the Lease in a slow rollout."""
+    def has_ended() -> bool:
+        nonlocal lease
+        later = place.lease(NAME)
+        if any(later["spec"].get(field) != lease["spec"][field] for field in ("holderIdentity", "acquireTime")):
+            return True
+        lease = later
+        return False
+    wait_for(has_ended, "the term to end", 2 * PATIENCE_S, 1)
+    place.node.assert_released(lease)
+
+
 def roll_out(app: Application, stage: str, text: str, version: str) -> None:
     """No Pod waits for a lease to expire."""
     place = app.place
-    since, lease = now(), place.lease(NAME)
-    install(app, text, version)
-    if app.startups(since):  # both versions may write the same Pod
-        place.node.assert_released(lease)
+    since, template, lease = now(), spec_of(place)["template"], place.lease(NAME)
+    place.kubectl("apply", "-f", "-", stdin=text)
+    if spec_of(place)["template"] != template:  # both versions may write the same Pod
+        await_release(place, lease)
+    await_version(app, version)
     app.ensure_never_two()
     print(f"     {place.name}, {stage}: {len(app.startups(since))} started, {place.gap(since):.1f} s without a worker", flush=True)
 
@@ -151,18 +169,18 @@ def upgrade_with_helm(place: Place) -> None:
 
     def upgrade(leasehold: pathlib.Path, *options: str) -> None:
         words = "inject", *OPTIONS, *options, "--", release.program
-        release.upgrade(last_release.TAG, f"--post-renderer={leasehold}", *(f"--post-renderer-args={word}" for word in words))
+        release.begin_upgrade(last_release.TAG, f"--post-renderer={leasehold}", *(f"--post-renderer-args={word}" for word in words))
 
     upgrade(old, f"--image={old_image}")
     await_version(release, old_version)
 
     before, lease = strategy(place), place.lease(NAME)
     upgrade(place.node.leasehold, f"--image={STATIC}", *live(place))
+    await_release(place, lease)
     await_version(release, VERSION)
-    place.node.assert_released(lease)
     ensure(strategy(place) == before, f"{before} has become {strategy(place)}")
 
-    release.helm("rollback", NAME, "--wait")
+    release.helm("rollback", NAME)
     await_version(release, old_version)
     release.ensure_never_two()
 
