@@ -158,6 +158,7 @@ def life(release: Release) -> None:
     if release.wrapped:
         broken_first_step(release, "--wait")
         broken_first_step(release, "--atomic")
+        release.values["podAnnotations"] = {"attempt": "good"}  # otherwise Helm keeps the last one, and removes it in a rollback
         convert(release)
     good = last_revision(release)
     if release.wrapped:
