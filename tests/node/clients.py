@@ -19,13 +19,14 @@ from website import Website
 GIVE_UP_S = 30  # Helm's timeout for a broken version; a good one needs less
 WATCH_S = 100  # for a second trial. The failed container restarts several times meanwhile
 BRIEF_S = 60  # a second or two on an idle node, but a busy kubelet is slow to report that the new leader is ready
+DEADLINE_S = 120  # an interruption that takes the whole of a short trial
 STARTUP_PROBE = {"tcpSocket": {"port": "http"}, "periodSeconds": 1, "failureThreshold": 300}
 Story = Callable[[Website], None]
 
 
-def ensure_brief(site: Website, since: float) -> None:
+def ensure_brief(site: Website, since: float, limit_s: float = BRIEF_S) -> None:
     failed_s = site.client.failed_s(since)
-    ensure(failed_s < BRIEF_S, f"requests have failed for {failed_s:.1f} s")
+    ensure(failed_s < limit_s, f"requests have failed for {failed_s:.1f} s")
 
 
 def ensure_helm_fails(change: Callable[[], object]) -> None:
@@ -72,7 +73,7 @@ def good_rollout(site: Website, version: str) -> None:
 
 
 def rollback(site: Website) -> None:
-    """Version 1 has worked, but no longer does."""
+    """Version 1 has worked, but no longer does. It gets a new trial, which --trial-timeout ends."""
     good_rollout(site, "2")
 
     old, since, startups = site.place.names(), now(), len(site.started_in("1"))
@@ -154,6 +155,8 @@ STORIES: tuple[Story, ...] = (rollback, exits, other_container, unready, never_r
 
 def play(story: Story, place: Place) -> None:
     site = Website(place, wrapped=True)
+    if story is rollback:  # Helm returns to the options of the installation
+        site.more_options = ("--trial-timeout=30s",)
     with site.in_use():
         story(site)
 
