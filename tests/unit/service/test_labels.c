@@ -113,10 +113,11 @@ static void pass(int ms)
 static void start(struct copy *copy, const char *identity, const char *words)
 {
     static struct transport_operations operations;
-    char pod[32];
+    char pod[32], with_lease[500];
+    snprintf(with_lease, sizeof with_lease, "%s --stop-timeout 4s", words);
     snprintf(pod, sizeof pod, "%.*s", (int)strcspn(identity, "_"), identity);
     assert_int_equal(leasehold_testing_put_pod(stage.server, pod, "app=x", true), 0);
-    copy_start(&stage, copy, identity, words);
+    copy_start(&stage, copy, identity, with_lease);
 
     struct transport *transport = &copy->elector.service->host.transport;
     requests.real = transport->operations;
