@@ -29,7 +29,7 @@ class Stamps:
         self.path, self.offset, self.rest = pathlib.Path(path), 0, b""
         self.stretches: list[list[float]] = []  # [pid, first, last, widest pause]
         self.newest: dict[int, list[float]] = {}  # pid -> its stretch
-        self.identities: dict[int, list[bytes]] = {}  # pid -> the rest of its last line
+        self.identities: dict[int, list[bytes]] = {}  # pid -> the third word of its last line, if it has one
         self.path.touch()
 
     def read(self) -> list[list[float]]:
@@ -40,7 +40,7 @@ class Stamps:
         lines = (self.rest + data).split(b"\n")
         self.rest = lines.pop()
         for line in lines:
-            stamp, pid, *identity = line.split()
+            stamp, pid, *identity = line.split()[:3]
             if self.identities.get(int(pid)) != identity:  # a restarted container gives its worker the same pid again
                 self.newest.pop(int(pid), None)
                 self.identities[int(pid)] = identity

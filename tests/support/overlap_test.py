@@ -50,3 +50,9 @@ def test_a_file_that_grows(tmp_path: pathlib.Path) -> None:
     assert stamps.read() == [[7, 1, 1, 0]]
     stamps.path.write_text("1000000000 7 a\n3000000000 7 a\n")
     assert stamps.read() == [[7, 1, 3, 2]]
+
+
+def test_a_new_identity_is_another_worker_but_a_further_word_is_not(tmp_path: pathlib.Path) -> None:
+    stamps = Stamps(tmp_path / "stamps")
+    stamps.path.write_text("1000000000 7 a one\n2000000000 7 a two\n5000000000 7 b one\n")
+    assert stamps.read() == [[7, 1, 2, 1], [7, 5, 5, 0]]
