@@ -240,14 +240,17 @@ static void print_sources(const struct command *command)
            "or by a variable (LEASEHOLD_LEASE_DURATION). Durations have a unit: 15s, 500ms,\n1m30s.\n",
            command->traits & COMMAND_RUNS_LONG ? "option" : "setting");
 
-    bool has_exceptions = false;
+    int column = 0;
     for (const struct setting *f = command->flags; f && f->name; f++) {
         if (!(f->traits & SETTING_HAS_NO_KEY))
             continue;
-        printf("%s%s", has_exceptions ? ", " : "These options have a variable, but no key in the file:\n  ", f->name);
-        has_exceptions = true;
+        fputs(column > 0 ? "," : "These options have a variable, but no key in the file:", stdout);
+        if (column == 0 || column + (int)(strlen(f->name) + strlen(", ,")) > HELP_WIDTH)
+            column = printf("\n  %s", f->name) - 1;
+        else
+            column += 1 + printf(" %s", f->name);
     }
-    fputs(has_exceptions ? "\n" : "", stdout);
+    fputs(column > 0 ? "\n" : "", stdout);
 }
 
 void flags_print_help(const struct command *command, bool all)
