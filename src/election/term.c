@@ -198,7 +198,9 @@ void term_release_unused(struct election *e, leasehold_time now, struct election
 {
     bool is_held_back = e->leaving.hold_until_ns == LEASEHOLD_NEVER;
     bool is_unused = e->settings.work_is_loading || (is_held_back && e->settings.grown_lease_ns > 0);
-    if (e->state != ELECTION_CANDIDATE || !e->writes.ours || !is_unused || time_reached_by_all(now, e->observed.wait_until))
+    /* The watch can show a write that acquires before its answer arrives. That record begins a term. */
+    bool is_of_last_term = e->state == ELECTION_CANDIDATE && e->writes.ours && !e->requests.writing;
+    if (!is_of_last_term || !is_unused || time_reached_by_all(now, e->observed.wait_until))
         return;
 
     /* After an outage, a standby may find the release only by its next read. */

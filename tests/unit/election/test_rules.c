@@ -602,6 +602,17 @@ static void release_seen_on_the_watch_is_followed_by_a_write_at_once(void **stat
     AT (2) { watch_tells(released, 14); asks_write(ELECTION_ACQUIRE, 14); asks_no_read(); }
 }
 
+static void loading_candidate_keeps_a_lock_that_the_watch_shows_before_the_answer(void **state)
+{
+    STAGE("b");
+    struct record held = stage_marked("a", 15, 0), released = stage_emptied(&held, true);
+    S->e.settings.work_is_loading = true;
+    AT (0) { begins(); watch_stands(); reads(held, 10); }
+    AT (2) { watch_tells(released, 14); asks_write(ELECTION_ACQUIRE, 14); }
+    AT (2.001) { watch_tells(S->write.record, 15); state_is(ELECTION_CANDIDATE); }
+    AT (2.002) { acknowledged(15); starts_leading(15); }
+}
+
 static void echo_of_our_own_write_is_no_news(void **state)
 {
     LEADER("a");
@@ -1428,6 +1439,7 @@ int main(void)
         cmocka_unit_test(deleted_on_a_watch_is_answered_by_a_read),
         cmocka_unit_test(read_that_left_before_newer_news_is_made_again),
         cmocka_unit_test(release_seen_on_the_watch_is_followed_by_a_write_at_once),
+        cmocka_unit_test(loading_candidate_keeps_a_lock_that_the_watch_shows_before_the_answer),
         cmocka_unit_test(echo_of_our_own_write_is_no_news),
         cmocka_unit_test(refused_renewal_is_tried_again_after_a_pause),
         cmocka_unit_test(unreachable_server_is_tried_with_growing_pauses),
