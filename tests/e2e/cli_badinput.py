@@ -67,7 +67,7 @@ class CommandLine(World):
         self.refused(*run("--retry-period", "9s"), says=["retry-period", "9s"])
         self.refused(*run("--jitter", "0.5"), says=["jitter", "0.5"])
         self.refused(*run("--jitter", "x"), says=["jitter", "x"])
-        self.refused(*run("--renew-deadline", "14s", "--stop-timeout", "1s"), says=["14s", "0.2s", "1s", "15s", "13.2s"])
+        self.refused(*run("--lease-duration", "15s", "--renew-deadline", "14s", "--stop-timeout", "1s"), says=["14s", "0.2s", "1s", "15s", "13.2s"])
         self.refused(*run("--lock", "stone"), says=["lock", "stone", "lease"])
         self.refused(*run("--clock-rate-error", "80%"), says=["clock-rate-error", "80%"])
         self.refused(*run("--identity", "x" * 254), says=["identity"])

@@ -427,7 +427,7 @@ def test_a_file_that_names_a_server_gets_a_warning(tmp_path, key):
 
 
 def test_the_command_keeps_its_other_settings(tmp_path):
-    (tmp_path / "settings").write_text("lease-duration=1m\n")
+    (tmp_path / "settings").write_text("renew-interval=1s\n")
     check("warning" not in run_under_dev(LEASEHOLD_CONFIG=str(tmp_path / "settings")))
     done = subprocess.run([LEASEHOLD, "dev", "--", "sh", "-c", 'cat "$LEASEHOLD_CONFIG"; echo "$LEASEHOLD_TOKEN ${LEASEHOLD_SERVER-unset}"'], input="identity=a\n",
                           env={"PATH": os.environ["PATH"], "LEASEHOLD_CONFIG": "/dev/stdin", "LEASEHOLD_TOKEN": "t"}, capture_output=True, text=True,
