@@ -74,7 +74,7 @@ struct keeper_term {
     bool lost;                     /* the work ends because the lease was lost */
     enum supervisor_reason reason; /* from the elector's newest STOP or MUST_KILL */
     int64_t hook_until;            /* in state HOOKING: when CMD gets the stop signal at the latest */
-    int64_t grace_ns;              /* of a planned stop: the drain timeout, or the shorter time of a probe that has failed */
+    int64_t grace_ns;              /* of a planned stop: the drain timeout, or the time of a probe that has failed */
     bool withholds_signal;         /* the stop signal is due, but would only kill a CMD that is starting */
     int64_t signalled_at;          /* when CMD got the stop signal; 0: not yet */
     int64_t ended_at;              /* when CMD has ended, if it has left processes behind */

@@ -61,7 +61,7 @@ enum keeper_order {
     KEEPER_SIGNAL_REST = 1 << 2,   /* ask the descendants that are left to stop, see leftovers.h */
     KEEPER_SWEEP = 1 << 3,         /* send SIGKILL to the whole tree, repeatedly until it is gone */
     KEEPER_GRACE_STOP = 1 << 4,    /* the grace period is supervisor_stop_grace_ns(), unless it already ends earlier */
-    KEEPER_GRACE_DRAIN = 1 << 5,   /* the grace period is drain_timeout, unless it already ends earlier */
+    KEEPER_GRACE_DRAIN = 1 << 5,   /* the grace period is that of a planned stop, unless it already ends earlier */
     KEEPER_GRACE_RELEASE = 1 << 6, /* the elector has release_timeout to release the lease */
     KEEPER_REFUSE = 1 << 7,        /* answer START with NOT_STARTED_STALE */
     KEEPER_SEND_STARTED = 1 << 8,

@@ -186,6 +186,12 @@ class Vitals(Workers):
         self.says("a", "stopping the worker: its startup or liveness probe has failed")
         self.assertEqual([self.lease(name)["spec"]["holderIdentity"] for name in ("g", "g-0")], ["", ""])
 
+    def test_a_probe_can_give_more_time_than_the_drain_timeout(self):
+        saves = ("sh", "-c", "trap 'sleep 2; echo yes >saved; exit' TERM; echo >>deaf; while sleep 0.1; do :; done")
+        flag = probe("liveness", "test", "!", "-e", "deaf", terminationGracePeriodSeconds=600)
+        self.assertEqual(self.start("a", flag, "--drain-timeout=100ms", command=saves).wait(60), 1)
+        self.assertTrue((self.folder / "saved").exists())
+
     def test_a_failed_startup_probe_ends_a_warm_run(self):
         flag = probe("startup", httpGet={"port": self.serve().server_port, "path": "/503"})
         self.assertEqual(self.start("a", flag, "--warm").wait(60), 1)

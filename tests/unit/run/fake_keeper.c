@@ -192,7 +192,7 @@ static void set_grace(struct fake_keeper *k, unsigned orders, enum keeper_event 
     if (orders & KEEPER_GRACE_STOP)
         give_grace(k, time_max(supervisor_stop_grace_ns(o, k->asked, o->warm && !k->had_turn), is_outage ? o->outage_timeout_ns : 0));
     if (orders & KEEPER_GRACE_DRAIN)
-        give_grace(k, o->drain_timeout_ns);
+        give_grace(k, k->probe_grace_ns > 0 ? k->probe_grace_ns : o->drain_timeout_ns);
     if (orders & KEEPER_GRACE_PAUSE)
         give_grace(k, o->pause_limit_ns);
     if (orders & KEEPER_GRACE_RELEASE)
@@ -292,8 +292,10 @@ static void on_stop(struct fake_keeper *k, const struct supervisor_message *m)
     k->lost = k->lost || is_loss;
     if (m->kill_at_boot_ns > 0 && m->kill_at_boot_ns < k->kill_at)
         on_deadline(k, m->kill_at_boot_ns, 0);
-    if (m->grace_ns > 0)
+    if (m->grace_ns > 0) {
         give_grace(k, m->grace_ns);
+        k->probe_grace_ns = m->grace_ns;
+    }
 
     bool runs_hook = m->runs_hook && k->state == KEEPER_RUNNING;
     if (runs_hook)
