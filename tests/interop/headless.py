@@ -44,13 +44,13 @@ def start_pod(app, template, name, folder):
 def test_the_service_follows_the_leader(app, tmp_path):
     template = app.apply(app.inject(app.original))["template"]
     wait_for(lambda: app.may_renew(template), "the Role to take effect")
-    with start_pod(app, template, "first", tmp_path) as first:
+    with start_pod(app, template, "web-0", tmp_path) as first:  # the Role of a StatefulSet names its Pods
         first.says("leading;")
-        with start_pod(app, template, "second", tmp_path) as second:
+        with start_pod(app, template, "web-1", tmp_path) as second:
             second.says("standing by")
-            wait_for(lambda: selected_pods(app) == ["first"], "the Service to select the leader")
+            wait_for(lambda: selected_pods(app) == ["web-0"], "the Service to select the leader")
             first.process.terminate()
-            wait_for(lambda: selected_pods(app) == ["second"], "the Service to select the next leader")
+            wait_for(lambda: selected_pods(app) == ["web-1"], "the Service to select the next leader")
 
     app.install()
     assert app.selector() == {"app": "web", LEADER_LABEL: "true"}
