@@ -161,7 +161,7 @@ def test_the_signal_of_a_hook_does_not_cut_the_start():
         run.wait("the hook", lambda: "sent" in run.log())
         run.signal_run(signal.SIGWINCH)
         time.sleep(0.1)
-        assert is_alive(run.cmd)
+        assert is_alive(run.cmd), "the hook's signal has killed the worker"
 
 
 # ---- an outage ----
