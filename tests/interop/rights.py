@@ -31,8 +31,8 @@ class Bare(Program):
 
 
 def complaints(run):
-    """What it said, but for its worker's life."""
-    return [line for line in run.text().splitlines() if "started the worker" not in line]
+    """What it said, but for its worker's life and the short lease of these tests."""
+    return [line for line in run.text().splitlines() if "started the worker" not in line and "not its drain timeout" not in line]
 
 
 def relabel(**labels):
