@@ -9,7 +9,7 @@ import subprocess
 from images import STATIC
 from interop.realserver import REPOSITORY
 from place import PATIENCE_S, Object, Place, StampFolder, Work, ensure, now
-from support.overlap import Stamps, overlapping
+from support.overlap import PodStamps, overlapping
 from support.process import wait_for
 
 NAME = "app"  # of the chart, its release, the workload, the container, the Service and the Lease
@@ -37,7 +37,7 @@ class Application:
 
     def __init__(self, place: Place) -> None:
         self.place = place
-        self.stamps = StampFolder(place.data, Stamps)
+        self.stamps = StampFolder(place.data, PodStamps)
 
     def workers(self) -> list[Work]:
         """One for each startup, the earliest first. Unlike Place.work(), this does not take a pause of a busy machine for the end of a worker."""

@@ -21,7 +21,7 @@ from images import STATIC
 from interop.realserver import REPOSITORY
 from node import Node
 from place import PATIENCE_S, Object, Place, StampFolder, container_of, ensure, now, pod_of, start
-from support.overlap import Stamps, overlapping
+from support.overlap import PodStamps, overlapping
 from support.process import wait_for
 
 REPLICAS = 3
@@ -67,7 +67,7 @@ def roll_out(place: Place) -> list[float]:
     place.kubectl("rollout", "restart", "deployment/reports")
     settle(place)
 
-    workers = [worker for worker in StampFolder(place.data, Stamps).read() if worker.last > since]
+    workers = [worker for worker in StampFolder(place.data, PodStamps).read() if worker.last > since]
     ensure(len(workers) > 1 and not overlapping(workers), workers)
     return [(after.first - before.last) * 1000 for before, after in itertools.pairwise(workers)]
 

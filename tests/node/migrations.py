@@ -13,7 +13,7 @@ from guides import await_only_ready_pods
 from page import PATIENCE_S, Page
 from place import ON_FIRST_NODE, Object, Place, StampFolder, container_of, ensure, now, pod_of
 from preflight import AdminsPage
-from support.overlap import Stamps
+from support.overlap import PodStamps
 from support.process import wait_for
 
 PAGE = "docs/reference/rollouts.md"
@@ -51,7 +51,7 @@ class Database:
         (self.folder / "schema").write_text("0")
         (self.folder / "migrate").write_text(MIGRATE)
         (self.folder / "migrate").chmod(0o755)
-        self.stamps = StampFolder(self.folder / "migrations", Stamps)
+        self.stamps = StampFolder(self.folder / "migrations", PodStamps)
 
     def schema(self) -> int:
         ensure(not (self.folder / "dirty").exists(), "the schema is dirty")

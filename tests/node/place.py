@@ -15,7 +15,7 @@ from typing import Any, Callable, NamedTuple
 
 from interop.realserver import REPOSITORY
 from node import Node, command
-from support.overlap import Stamps, overlapping
+from support.overlap import PodStamps, overlapping
 from support.process import tree_of, wait_for
 
 PAUSE_S = 0.4  # a worker without a stamp for longer does not work
@@ -33,7 +33,7 @@ class Work(NamedTuple):
     pod: str
 
 
-class SteadyStamps(Stamps):
+class SteadyStamps(PodStamps):
     """A pause ends a stretch."""
 
     def add(self, pid: int, at: float) -> None:
@@ -45,9 +45,9 @@ class SteadyStamps(Stamps):
 class StampFolder:
     """The files of all Pods, read as they grow."""
 
-    def __init__(self, path: pathlib.Path, kind: type[Stamps]) -> None:
+    def __init__(self, path: pathlib.Path, kind: type[PodStamps]) -> None:
         self.path, self.kind = path, kind
-        self.pods: dict[str, Stamps] = {}
+        self.pods: dict[str, PodStamps] = {}
 
     def read(self) -> list[Work]:
         self.pods.update({file.name: self.kind(file) for file in self.path.iterdir() if file.name not in self.pods})

@@ -29,7 +29,6 @@ class Stamps:
         self.path, self.offset, self.rest = pathlib.Path(path), 0, b""
         self.stretches: list[list[float]] = []  # [pid, first, last, widest pause]
         self.newest: dict[int, list[float]] = {}  # pid -> its stretch
-        self.identities: dict[int, list[bytes]] = {}  # pid -> the third word of its last line, if it has one
         self.path.touch()
 
     def read(self) -> list[list[float]]:
@@ -41,11 +40,12 @@ class Stamps:
         self.rest = lines.pop()
         for line in lines:
             stamp, pid, *identity = line.split()[:3]
-            if self.identities.get(int(pid)) != identity:  # a restarted container gives its worker the same pid again
-                self.newest.pop(int(pid), None)
-                self.identities[int(pid)] = identity
+            self.see_identity(int(pid), identity)
             self.add(int(pid), int(stamp) / 1e9)
         return self.stretches
+
+    def see_identity(self, pid: int, identity: list[bytes]) -> None:
+        """Gets the third word of each line, if it has one. Here the number alone names the worker."""
 
     def add(self, pid: int, at: float) -> None:
         stretch = self.newest.get(pid)
@@ -54,6 +54,19 @@ class Stamps:
             self.stretches.append(stretch)
         stretch[3] = max(stretch[3], at - stretch[2])
         stretch[2] = max(stretch[2], at)
+
+
+class PodStamps(Stamps):
+    """A restarted container gives its worker the same pid again, but another identity."""
+
+    def __init__(self, path: str | pathlib.Path) -> None:
+        super().__init__(path)
+        self.identities: dict[int, list[bytes]] = {}
+
+    def see_identity(self, pid: int, identity: list[bytes]) -> None:
+        if self.identities.get(pid) != identity:
+            self.newest.pop(pid, None)
+        self.identities[pid] = identity
 
 
 def stretches_of(stamps: Iterable[tuple[int, Hashable]]) -> list[tuple[int, int]]:

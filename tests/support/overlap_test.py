@@ -2,7 +2,7 @@
 import itertools
 import pathlib
 
-from support.overlap import Stamps, most_at_once, overlap, overlapping, stretches_of
+from support.overlap import PodStamps, Stamps, most_at_once, overlap, overlapping, stretches_of
 
 
 def judged(*stretches: tuple[int, int]) -> tuple[float, int, int]:
@@ -53,6 +53,6 @@ def test_a_file_that_grows(tmp_path: pathlib.Path) -> None:
 
 
 def test_a_new_identity_is_another_worker_but_a_further_word_is_not(tmp_path: pathlib.Path) -> None:
-    stamps = Stamps(tmp_path / "stamps")
+    stamps = PodStamps(tmp_path / "stamps")
     stamps.path.write_text("1000000000 7 a one\n2000000000 7 a two\n5000000000 7 b one\n")
     assert stamps.read() == [[7, 1, 2, 1], [7, 5, 5, 0]]
