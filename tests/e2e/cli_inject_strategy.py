@@ -140,7 +140,7 @@ def test_the_limit_stays_0_until_kubernetes_has_deleted_the_history(here, status
     first = as_read(offline(here, WEB), **status)
     here.server.add(first, pod_of(first))
     for second in live(here, WEB, "--replicas=3"), offline(here, first, "--replicas=3"):
-        assert (second["spec"]["replicas"], second["spec"].get(LIMIT)) == (3, 0)
+        assert (second["spec"]["replicas"], second["spec"].get(LIMIT)) == (3, 0), "the limit has returned too early"
 
 
 def test_a_later_release_keeps_the_history(here):
