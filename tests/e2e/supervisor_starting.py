@@ -5,6 +5,7 @@ import time
 
 import pytest
 from e2e.puppet_world import DRAIN_TIMEOUT, MS, STAMPER, STOP_TIMEOUT, Puppet, S
+from e2e.supervisor_deadlines import assert_dies_at
 from support.process import is_alive
 
 LIMIT, PROBE_GRACE = 600 * S, 7 * S  # the second is in supervisor_puppet.c
@@ -41,14 +42,6 @@ def assert_signal_comes_at(run, at):
     await_signal(run)
 
 
-def assert_kill_comes_at(run, at):
-    run.move_to(at - 1)
-    run.settle()
-    run.assert_works()
-    run.move_to(at)
-    run.await_death()
-
-
 # ---- a planned stop ----
 
 @pytest.mark.parametrize(("order", "grace"), [("handover", DRAIN_TIMEOUT), ("probe-failed", PROBE_GRACE)], ids=["handover", "probe"])
@@ -56,7 +49,7 @@ def test_one_grace_period_before_the_signal_and_one_after_it(order, grace):
     with starting() as run:
         hand_over(run, order)
         assert_signal_comes_at(run, run.now + grace)
-        assert_kill_comes_at(run, run.now + grace)
+        assert_dies_at(run, run.now + grace)
 
 
 def test_term_during_a_handover_begins_no_further_period():
@@ -75,7 +68,7 @@ def test_the_signal_comes_with_the_handler():
         run.move_to(run.now + S)
         (run.folder / "go").touch()
         run.wait("the signal", lambda: "got TERM" in run.log())
-        assert_kill_comes_at(run, run.now + DRAIN_TIMEOUT)
+        assert_dies_at(run, run.now + DRAIN_TIMEOUT)
         assert run.log().count("got TERM") == 1
 
 
@@ -100,7 +93,7 @@ def test_what_cmd_leaves_behind_has_its_own_grace_period():
         run.move_to(run.now + S)
         (run.folder / "go").touch()
         await_signal(run)
-        assert_kill_comes_at(run, run.now + DRAIN_TIMEOUT)
+        assert_dies_at(run, run.now + DRAIN_TIMEOUT)
 
 
 def test_kill_also_reaches_pid_1():
@@ -114,7 +107,7 @@ def test_a_signal_that_does_not_kill_comes_at_once(action):
     with starting(before=f"trap {action} TERM; ") as run:
         run.send("handover")
         run.settle()
-        assert_kill_comes_at(run, run.now + DRAIN_TIMEOUT)
+        assert_dies_at(run, run.now + DRAIN_TIMEOUT)
 
 
 def test_the_probe_of_an_earlier_term_does_not_count():
@@ -151,7 +144,7 @@ def test_the_hook_counts_against_the_first_period():
         run.move_to(run.now + DRAIN_TIMEOUT)
         run.hears("withheld")
         assert_signal_comes_at(run, run.now + 2 * S)
-        assert_kill_comes_at(run, run.now + DRAIN_TIMEOUT)
+        assert_dies_at(run, run.now + DRAIN_TIMEOUT)
 
 
 def test_the_signal_of_a_hook_does_not_cut_the_start():
@@ -173,7 +166,7 @@ def test_a_loss_sends_the_signal_at_once(is_withheld):
             hand_over(run)
         run.send("loss")
         await_signal(run)
-        assert_kill_comes_at(run, run.now + STOP_TIMEOUT)
+        assert_dies_at(run, run.now + STOP_TIMEOUT)
 
 
 def test_the_end_of_the_term_sends_the_signal_without_the_elector():
@@ -181,7 +174,7 @@ def test_the_end_of_the_term_sends_the_signal_without_the_elector():
         began = run.now
         hand_over(run)
         assert_signal_comes_at(run, began + 5 * S)
-        assert_kill_comes_at(run, began + 8 * S - 150 * MS)
+        assert_dies_at(run, began + 8 * S - 150 * MS)
 
 
 def test_the_death_of_the_elector_sends_the_signal():
@@ -196,4 +189,4 @@ def test_no_period_outlasts_the_lease(lease):
     with starting(lease=lease) as run:
         end = run.now + lease - 150 * MS
         hand_over(run)
-        assert_kill_comes_at(run, end)
+        assert_dies_at(run, end)
