@@ -256,7 +256,7 @@ spec:
   variables:
   - name: isOfAccount
     expression: request.userInfo.username == 'system:serviceaccount:' + request.namespace + ':' + oldObject.spec.?serviceAccountName.orValue('')
-  # A token from a Secret names no Pod, so it stands for all Pods of its account.
+  # A token from a Secret names no Pod, so it counts for all Pods of its account.
   - name: caller
     expression: request.userInfo.?extra[?'authentication.kubernetes.io/pod-name'].orValue([])
   - name: isOwn

@@ -1,5 +1,5 @@
 /* Carries what a candidate knows to the next container of its Pod, when `run` exits to drop old files. The file lies beside the local lock,
- * whose volume outlasts the container. It only affects the order of the candidates, and never who may lead. */
+ * whose volume outlasts the container. It only affects the order of the candidates. Safety does not depend on it. */
 #ifndef LEASEHOLD_CLI_RUN_RESTART_FILE_H
 #define LEASEHOLD_CLI_RUN_RESTART_FILE_H
 

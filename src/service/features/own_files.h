@@ -5,10 +5,10 @@
  *                                     ^------- its worker starts, as with a read-only root -------+
  *
  * The note of the revisions (wire/revisions.h) has the time at which a worker was last healthy. That is the timestamp of a record, and
- * timestamps grow. So a time after that of our last record is another worker's, whatever the clocks say, and even if we have missed its
+ * timestamps grow. So a time after that of our last record is another worker's, even if the clocks differ, or if we have missed its
  * whole term.
  *
- * Not here: who goes first at a free lock (rollout_rule.h), and the restart (cli/run/elector.c). */
+ * Not here: the order of the candidates at a free lock (rollout_rule.h), and the restart (cli/run/elector.c). */
 #ifndef LEASEHOLD_SERVICE_FEATURES_OWN_FILES_H
 #define LEASEHOLD_SERVICE_FEATURES_OWN_FILES_H
 

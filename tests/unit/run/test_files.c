@@ -1,4 +1,4 @@
-/* The files of a former leader: when its container restarts, what the next container knows, and who leads after a failed trial. In virtual
+/* The files of a former leader: when its container restarts, what the next container knows, and the order after a failed trial. In virtual
  * time (stage.h). */
 #include <setjmp.h>
 #include <stdarg.h>
