@@ -9,6 +9,7 @@
 #include "balancer/balancer.h"
 #include "roster/leader_pod.h"
 #include "service/lock.h"
+#include "service/metrics.h"
 #include "service/statistics.h"
 
 _Static_assert((int)ELECTION_REASON_RENEW_DEADLINE == LEASEHOLD_REASON_RENEW_DEADLINE &&
@@ -305,6 +306,7 @@ void group_set_timer(const leasehold_group *g, struct timer *timer, int64_t paus
 
 void group_fill_metrics(const leasehold_group *g, struct metrics_row *row)
 {
+    row->is_failing = election_failures(&g->election) > 0;
     for (int i = 0; g->lock && i < FEATURES; i++)
         if (g->states[i] && g->features[i]->fill_metrics)
             g->features[i]->fill_metrics(g, row);

@@ -59,6 +59,9 @@ static void put_gauges(FILE *to, const struct metrics_row *rows, size_t count)
     put_family(to, "leasehold_leader_known", "gauge", "1 while a leader is known, else 0");
     for (size_t i = 0; i < count; i++)
         put_sample(to, "leasehold_leader_known", &rows[i], rows[i].knows_leader);
+    put_family(to, "leasehold_requests_failing", "gauge", "1 while the last request for the lock has failed, else 0");
+    for (size_t i = 0; i < count; i++)
+        put_sample(to, "leasehold_requests_failing", &rows[i], rows[i].is_failing);
     /* The start time shows each restart. A counter of restarts could not, because it would start at 0 again. */
     put_family(to, "leasehold_start_time_seconds", "gauge", "when this process started, in seconds since 1970");
     for (size_t i = 0; i < count; i++)

@@ -19,7 +19,8 @@ struct metrics_row {
     const char *namespace_, *lock, *lock_name;
     bool leading;
     bool knows_leader;
-    bool uncounted; /* there are no figures: leave out the metrics that are made from them */
+    bool is_failing; /* the last request for the lock has failed */
+    bool uncounted;  /* there are no figures: leave out the metrics that are made from them */
     struct leasehold_statistics figures;
     int64_t started_s;                /* start of this process, in seconds since 1970 */
     bool has_worker, is_worker_ready; /* `leasehold run` */

@@ -144,6 +144,27 @@ static void answers_follow_the_election(void **state)
     script_close(w);
 }
 
+static void a_metric_shows_failing_requests_until_one_is_answered(void **state)
+{
+    (void)state;
+    struct script *w = script_open("statistics", "no");
+    leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
+    struct status_server *p = serve(g);
+    struct call *read = script_take(w, "GET", "/leases/g");
+    script_stream_open(w, script_take_watch(w, "watch="));
+    script_fail(w, read, TRANSPORT_NOT_SENT, "cannot connect");
+    get(p, "/metrics");
+    is("HTTP/1.1 200", "\nleasehold_requests_failing{name=\"g\"} 1\n");
+
+    script_advance(w, 1000);
+    script_answer(w, script_take(w, "GET", "/leases/g"), 200, script_lease("b", 10, 37));
+    get(p, "/metrics");
+    is("HTTP/1.1 200", "\nleasehold_requests_failing{name=\"g\"} 0\n");
+    status_server_close(p);
+    leasehold_group_unref(g);
+    script_close(w);
+}
+
 static bool counts_as_probe(struct status_server *p, const char *path, const char *agent)
 {
     char request[256];
@@ -335,6 +356,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(answers_follow_the_election),
+        cmocka_unit_test(a_metric_shows_failing_requests_until_one_is_answered),
         cmocka_unit_test(only_probes_show_that_the_kubelet_runs),
         cmocka_unit_test(programs_get_the_same_metrics),
         cmocka_unit_test(what_a_restart_cures_is_shown),
