@@ -36,7 +36,8 @@ DOUBLES = {"test_my_program": ("examples/test_my_program.c",), "test_testing": (
            "test_signals": ("tests/unit/library/test_signals.c", "tests/unit/library/stage_double.c")}
 CONTRACT = "tests/unit/library/contract"
 # Settings that no command offers.
-FOR_PROGRAMS = {"confirm-stop": "no", "extended-events": "yes", "leader-address": "yes", "statistics": "yes", "balance": "even", "exec-plugins": "yes"}
+FOR_PROGRAMS = {"confirm-stop": "no", "extended-events": "yes", "leader-address": "yes", "statistics": "yes", "balance": "even", "exec-plugins": "yes",
+                "exit-if-late": "no"}
 
 
 class Programs:

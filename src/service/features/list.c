@@ -16,5 +16,6 @@ const struct feature *const feature_list[FEATURES] = {
     [FEATURE_KUBERNETES_EVENTS] = &kubernetes_events_feature,
     [FEATURE_LABEL_REPAIR] = &label_repair_feature,
     [FEATURE_REMINDER] = &reminder_feature,
+    [FEATURE_LATE_WORK] = &late_work_feature,
     [FEATURE_RELIEF] = &relief_feature,
 };

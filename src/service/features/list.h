@@ -12,7 +12,8 @@
  *  - restored clears a request to hand over that is older than the restore.
  *  - once_every has the last on_record, since it may close the election. A job has no relief.
  *  - label_repair comes after pod_label, whose state it reads. A group has both of them, or none.
- *  - Each before_write changes only its own keys. long_wait, pod_label and the features between it and relief only report.
+ *  - Each before_write changes only its own keys. long_wait, pod_label and the features between it and relief only report, or end the
+ * process.
  *
  * Options that need or exclude each other are in cli/options/flags_rules.c. */
 #ifndef LEASEHOLD_SERVICE_FEATURES_LIST_H
@@ -36,13 +37,14 @@ enum {
     FEATURE_KUBERNETES_EVENTS, /* --kubernetes-events */
     FEATURE_LABEL_REPAIR,      /* --label-pod */
     FEATURE_REMINDER,          /* work that does not report its end */
+    FEATURE_LATE_WORK,         /* exit-if-late */
     FEATURE_RELIEF,            /* a leader whose node is unready */
     FEATURES
 };
 
 extern const struct feature other_locks_feature, home_note_feature, restored_feature, handover_feature, rollout_feature, preemption_feature,
     withdrawals_feature, heirs_feature, long_wait_feature, once_every_feature, pod_label_feature, kubernetes_events_feature,
-    label_repair_feature, reminder_feature, relief_feature, stop_note_feature;
+    label_repair_feature, reminder_feature, late_work_feature, relief_feature, stop_note_feature;
 
 /* Features depend on groups, so the code of a group reads this list from leasehold_group.features. */
 extern const struct feature *const feature_list[FEATURES];

@@ -1,0 +1,99 @@
+/* The option exit-if-late. A library cannot end a thread, so it ends the process if work still runs when another candidate may lead.
+ *
+ * The service decides this, and not the kernel as in kill_timer.h. So it works in PID 1, and spares a process that was only frozen. But it
+ * needs a service that runs.
+ *
+ * Here: which programs are spared, and the exit. Not here: when work is late (late_work_rule.h). */
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+#include "service/features/late_work_rule.h"
+#include "service/group.h"
+
+enum { STDERR_WAIT_MS = 50 }; /* for room in a full stderr */
+
+struct late_exit {
+    leasehold_group *group;
+    struct timer timer;
+    struct late_work work;
+};
+
+/* Work begins when the program reads STARTED_LEADING. But a program that polls, such as a plugin, may be asleep between two steps. */
+static bool is_known_to_work(const leasehold_group *g, uint64_t term)
+{
+    bool is_reported = g->stopped_term == term || g->paused_term == term; /* the election has not handled that yet */
+    return !is_reported && !g->events.term->started.queued && !atomic_load(&g->service->is_polled);
+}
+
+/* The log function and stdio may block, or keep the line in a buffer. Exit handlers may wait for the work. So none of them is used. */
+static _Noreturn void end_process(const leasehold_group *g)
+{
+    char line[MESSAGE_MAX], limit[SETTING_DURATION_MAX];
+    setting_duration_text(election_settings(&g->election)->stop_timeout_ns, limit);
+    snprintf(line, sizeof line,
+             "leasehold: %.80s: ending this process (exit-if-late), because its work has not stopped and another candidate may lead: let "
+             "the work check its term more often, or raise stop-timeout (%s); if your program reads the events itself, report the end "
+             "(work_stopped)\n",
+             g->name, limit);
+
+    struct pollfd room = { .fd = STDERR_FILENO, .events = POLLOUT };
+    if (poll(&room, 1, STDERR_WAIT_MS) > 0 && room.revents == POLLOUT) {
+        ssize_t written = write(STDERR_FILENO, line, strlen(line));
+        (void)written;
+    }
+    _exit(EX_TEMPFAIL);
+}
+
+static void check(struct timer *timer)
+{
+    struct late_exit *x = HEAP_OWNER(timer, struct late_exit, timer);
+    leasehold_group *g = x->group;
+
+    if (!late_work_check(&x->work, service_now(g->service).boot_ns))
+        timers_set(&g->service->timers, timer, late_work_deadline(&x->work));
+    else if (is_known_to_work(g, x->work.term))
+        end_process(g);
+}
+
+static void on_update(leasehold_group *g, const struct election_update *u, int64_t now_ns)
+{
+    struct late_exit *x = g->states[FEATURE_LATE_WORK];
+    int64_t before_ns = late_work_deadline(&x->work);
+    late_work_update(&x->work, election_settings(&g->election), u, now_ns);
+
+    /* Work that check() has spared stays spared. Its program may read the events of that term much later, and must be able to answer. */
+    if (late_work_deadline(&x->work) != before_ns)
+        timers_set(&g->service->timers, &x->timer, late_work_deadline(&x->work));
+}
+
+static int on_open(leasehold_group *g, const leasehold_options *o)
+{
+    struct late_exit *x = g->states[FEATURE_LATE_WORK];
+    (void)o;
+    *x = (struct late_exit){ .group = g, .timer.fn = check };
+    return 0;
+}
+
+static void on_close(leasehold_group *g)
+{
+    struct late_exit *x = g->states[FEATURE_LATE_WORK];
+    timers_set(&g->service->timers, &x->timer, LEASEHOLD_NEVER);
+}
+
+/* The commands of `leasehold` have their work in other processes. With the test double, the clock says nothing about the work's time. */
+static bool is_used(const leasehold_group *g, const leasehold_options *o)
+{
+    bool has_own_work = g->confirm_stop && !o->traits.always_reports;
+    return has_own_work && g->service->host.kernel_time && options_number(o, SETTING_EXIT_IF_LATE) != 0;
+}
+
+const struct feature late_work_feature = {
+    .size = sizeof(struct late_exit),
+    .is_used = is_used,
+    .open = on_open,
+    .on_update = on_update,
+    .close = on_close,
+};

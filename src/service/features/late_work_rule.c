@@ -1,0 +1,36 @@
+#include "service/features/late_work_rule.h"
+
+void late_work_update(struct late_work *w, const struct election_settings *s, const struct election_update *u, int64_t now_ns)
+{
+    /* A program may end the rest of its work at the kill time, and needs a moment to report that. The other half is for the exit. */
+    int64_t report_ns = s->kill_margin_ns / 2;
+
+    if (u->stopped_leading || u->paused || u->resumed) {
+        w->term = 0;
+        return;
+    }
+
+    /* A handover has no deadline until a renewal fails, so the time to stop begins again then. A loss adds no time. */
+    bool time_begins = u->stop_work && (w->term != u->term || !u->must_kill);
+    if (time_begins)
+        *w = (struct late_work){ .term = u->term, .left_ns = s->stop_timeout_ns + report_ns, .checked_ns = now_ns };
+    if (u->stop_work || u->extended)
+        w->limit_ns = time_sum(u->kill_at.boot_ns, report_ns);
+}
+
+int64_t late_work_deadline(const struct late_work *w)
+{
+    if (w->term == 0)
+        return LEASEHOLD_NEVER;
+    return w->left_ns > 0 ? w->checked_ns + time_min(w->left_ns, LATE_WORK_PERIOD_NS) : w->limit_ns;
+}
+
+bool late_work_check(struct late_work *w, int64_t now_ns)
+{
+    int64_t passed_ns = now_ns - w->checked_ns;
+    if (passed_ns <= LATE_WORK_FROZEN_NS)
+        w->left_ns -= passed_ns;
+    w->checked_ns = now_ns;
+
+    return w->term != 0 && w->left_ns <= 0 && now_ns >= w->limit_ns;
+}

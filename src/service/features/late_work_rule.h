@@ -1,0 +1,33 @@
+/* When work that was asked to stop counts as late, for the option exit-if-late. Two things must hold:
+ *  - Its kill time has passed, so another candidate is about to lead.
+ *  - It has had stop-timeout to stop. Only the time in which its process ran counts, so a debugger ends no timely work.
+ *
+ * Here: the decision, as pure functions of CLOCK_BOOTTIME. Not here: which programs are spared, and the exit (late_work.c). */
+#ifndef LEASEHOLD_SERVICE_FEATURES_LATE_WORK_RULE_H
+#define LEASEHOLD_SERVICE_FEATURES_LATE_WORK_RULE_H
+
+#include "election/election.h"
+
+/* While the work has time left, it is checked this often. */
+#define LATE_WORK_PERIOD_NS (100 * NS_PER_MS)
+/* A longer time between two checks shows that the process was frozen. A CPU limit delays a check by up to 100 ms. */
+#define LATE_WORK_FROZEN_NS (300 * NS_PER_MS)
+
+/* Begins with zeros. */
+struct late_work {
+    uint64_t term;      /* its work was asked to stop, and has not ended; 0: none */
+    int64_t limit_ns;   /* before this time, the work is not late */
+    int64_t left_ns;    /* of its time to stop, at checked_ns */
+    int64_t checked_ns; /* of the last check, or of the request to stop */
+};
+
+/* Follows a step of the election. */
+void late_work_update(struct late_work *w, const struct election_settings *s, const struct election_update *u, int64_t now_ns);
+
+/* Returns when to call late_work_check(), or LEASEHOLD_NEVER. */
+int64_t late_work_deadline(const struct late_work *w);
+
+/* Counts the time since the last check. Returns true if the work is late. */
+bool late_work_check(struct late_work *w, int64_t now_ns);
+
+#endif

@@ -1,0 +1,172 @@
+/* When work counts as late. Times are milliseconds since the last renewal of a lease of 15 s, unless a test renews it. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "base/time.h"
+#include "service/features/late_work_rule.h"
+
+enum { STOP_MS = 10000, KILL_MS = 14200, END_MS = 600000, NEVER = -1 };
+
+static const struct election_settings settings = { .stop_timeout_ns = 4 * NS_PER_S, .kill_margin_ns = 500 * NS_PER_MS };
+static struct late_work work;
+
+static int forget(void **state)
+{
+    (void)state;
+    work = (struct late_work){ .term = 0 };
+    return 0;
+}
+
+static void update(int ms, struct election_update u, int kill_ms)
+{
+    u.term = u.term ? u.term : 1;
+    u.kill_at.boot_ns = kill_ms * NS_PER_MS;
+    late_work_update(&work, &settings, &u, ms * NS_PER_MS);
+}
+
+static void asks(int ms, int kill_ms)
+{
+    update(ms, (struct election_update){ .stop_work = true }, kill_ms);
+}
+
+static void loses(int ms)
+{
+    update(ms, (struct election_update){ .stop_work = true, .must_kill = true }, ms);
+}
+
+/* The process runs in this time only. Returns when its work is found late, or NEVER. */
+static int64_t runs(int from_ms, int until_ms)
+{
+    int64_t now_ns;
+    while ((now_ns = time_max(late_work_deadline(&work), from_ms * NS_PER_MS)) <= until_ms * NS_PER_MS)
+        if (late_work_check(&work, now_ns))
+            return now_ns / NS_PER_MS;
+    return NEVER;
+}
+
+static void work_is_late_between_the_kill_time_and_the_expiry(void **state)
+{
+    (void)state;
+    asks(STOP_MS, KILL_MS);
+    assert_int_equal(runs(STOP_MS, END_MS), KILL_MS + 250);
+}
+
+static void work_that_is_not_asked_to_stop_is_never_checked(void **state)
+{
+    (void)state;
+    update(0, (struct election_update){ .started_leading = true }, KILL_MS);
+    update(3000, (struct election_update){ .extended = true }, 3000 + KILL_MS);
+    assert_true(late_work_deadline(&work) == LEASEHOLD_NEVER);
+}
+
+static void work_that_has_ended_or_paused_is_not_late(void **state)
+{
+    (void)state;
+    const struct election_update ends[] = {
+        { .stopped_leading = true }, { .paused = true }, { .resumed = true }, { .stop_work = true, .stopped_leading = true }
+    };
+    for (size_t i = 0; i < sizeof ends / sizeof *ends; i++) {
+        asks(STOP_MS, KILL_MS);
+        assert_int_equal(runs(STOP_MS, KILL_MS), NEVER);
+        update(KILL_MS, ends[i], KILL_MS);
+        assert_int_equal(runs(KILL_MS, END_MS), NEVER);
+    }
+}
+
+static void each_renewal_of_a_handover_moves_the_limit(void **state)
+{
+    (void)state;
+    asks(0, KILL_MS);
+    for (int ms = 3000; ms <= 60000; ms += 3000) {
+        assert_int_equal(runs(ms - 3000, ms), NEVER);
+        update(ms, (struct election_update){ .extended = true }, ms + KILL_MS);
+    }
+    assert_int_equal(runs(60000, END_MS), 60000 + KILL_MS + 250);
+}
+
+static void an_outage_adds_no_time_to_a_handover(void **state)
+{
+    (void)state;
+    asks(0, KILL_MS);
+    assert_int_equal(runs(0, STOP_MS), NEVER);
+    asks(STOP_MS, KILL_MS);
+    assert_int_equal(runs(STOP_MS, END_MS), KILL_MS + 250);
+}
+
+static void after_a_loss_the_work_has_its_time_to_stop(void **state)
+{
+    (void)state;
+    loses(1000);
+    assert_int_equal(runs(1000, END_MS), 5250);
+}
+
+static void a_loss_does_not_renew_that_time(void **state)
+{
+    (void)state;
+    asks(0, KILL_MS);
+    assert_int_equal(runs(0, 6000), NEVER);
+    loses(6000);
+    assert_int_equal(runs(6000, END_MS), 6250);
+}
+
+static void after_a_breakpoint_the_work_has_its_time_to_stop(void **state)
+{
+    (void)state;
+    asks(0, KILL_MS); /* a handover, which uses up the first time */
+    assert_int_equal(runs(0, 6000), NEVER);
+    asks(60000, KILL_MS);
+    assert_int_equal(runs(60000, END_MS), 64250);
+}
+
+static void single_steps_of_a_debugger_use_up_no_time(void **state)
+{
+    (void)state;
+    asks(20000, KILL_MS);
+    for (int ms = 20000; ms < 100000; ms += 500)
+        assert_int_equal(runs(ms, ms + 10), NEVER);
+    assert_int_equal(runs(100000, END_MS), 104250);
+}
+
+static void a_delayed_check_counts_up_to_the_limit(void **state)
+{
+    (void)state;
+    const int frozen_ms = LATE_WORK_FROZEN_NS / NS_PER_MS;
+    loses(0);
+    assert_int_equal(runs(frozen_ms, END_MS), 4250);
+
+    forget(NULL);
+    loses(0);
+    assert_int_equal(runs(frozen_ms + 1, END_MS), frozen_ms + 1 + 4250);
+}
+
+static void each_term_has_its_own_time(void **state)
+{
+    (void)state;
+    asks(0, KILL_MS);
+    assert_int_equal(runs(0, 6000), NEVER);
+    update(6000, (struct election_update){ .stopped_leading = true }, KILL_MS);
+    update(9000, (struct election_update){ .stop_work = true, .must_kill = true, .term = 2 }, 9000);
+    assert_int_equal(runs(9000, END_MS), 13250);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(work_is_late_between_the_kill_time_and_the_expiry, forget),
+        cmocka_unit_test_setup(work_that_is_not_asked_to_stop_is_never_checked, forget),
+        cmocka_unit_test_setup(work_that_has_ended_or_paused_is_not_late, forget),
+        cmocka_unit_test_setup(each_renewal_of_a_handover_moves_the_limit, forget),
+        cmocka_unit_test_setup(an_outage_adds_no_time_to_a_handover, forget),
+        cmocka_unit_test_setup(after_a_loss_the_work_has_its_time_to_stop, forget),
+        cmocka_unit_test_setup(a_loss_does_not_renew_that_time, forget),
+        cmocka_unit_test_setup(after_a_breakpoint_the_work_has_its_time_to_stop, forget),
+        cmocka_unit_test_setup(single_steps_of_a_debugger_use_up_no_time, forget),
+        cmocka_unit_test_setup(a_delayed_check_counts_up_to_the_limit, forget),
+        cmocka_unit_test_setup(each_term_has_its_own_time, forget),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
