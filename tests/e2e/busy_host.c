@@ -140,6 +140,7 @@ static void open_what_is_missing(struct choice c)
     bool uses_configmap = c.number % 4 == 0;
     leasehold_options_load_environment(options);
     leasehold_options_set(options, "exec-plugins", "yes");
+    leasehold_options_set(options, "exit-if-late", "no"); /* a step of this host can leave the events unread for longer than its lease */
     leasehold_options_set(options, "statistics", "yes");
     leasehold_options_set(options, "lock", uses_configmap ? "configmap" : "lease");
     leasehold_options_set(options, "lease-duration", uses_configmap ? "6s" : "2s");
