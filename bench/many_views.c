@@ -1,6 +1,6 @@
 /* One cluster leads many views, and then stops them all. Prints the milliseconds until the last listener was called for that stop.
  *
- *     bench_many_views default|threads planned|outage VIEWS STOP_MS
+ *     bench_many_views planned|outage VIEWS STOP_MS
  *
  * Each listener needs STOP_MS to stop its work. The first line is "leading". `planned` then stops the cluster, and counts from that call.
  * `outage` waits until the server has been cut off, and counts for each view from the end of its term. Settings come from LEASEHOLD_…
@@ -13,7 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { VIEWS_MAX = 10000, POLL_US = 20000 };
+enum { VIEWS_MAX = 1000, POLL_US = 20000 };
 
 static struct shard {
     leasehold_view *view;
@@ -63,7 +63,7 @@ static void on_leadership(void *user, leasehold_view *v, const char *leader, boo
     usleep(stop_ms * 1000);
 }
 
-static leasehold_cluster *open_cluster(bool uses_threads)
+static leasehold_cluster *open_cluster(void)
 {
     const struct leasehold_listener l = { .size = sizeof l, .on_leadership = on_leadership };
     leasehold_options *o = leasehold_options_new();
@@ -71,8 +71,7 @@ static leasehold_cluster *open_cluster(bool uses_threads)
     if (leasehold_options_load_environment(o) < 0 || leasehold_cluster_new(&c, o) < 0)
         fail(leasehold_options_error(o));
     leasehold_options_unref(o);
-    if (uses_threads)
-        check(c, leasehold_cluster_use_view_threads(c));
+    check(c, leasehold_cluster_use_view_threads(c));
 
     for (size_t i = 0; i < count; i++) {
         char name[32];
@@ -121,21 +120,21 @@ static double longest_delay_ms(void)
 
 int main(int argc, char **argv)
 {
-    if (argc != 5)
-        fail("usage: bench_many_views default|threads planned|outage VIEWS STOP_MS");
-    count = strtoul(argv[3], NULL, 10);
-    stop_ms = (unsigned)strtoul(argv[4], NULL, 10);
+    if (argc != 4)
+        fail("usage: bench_many_views planned|outage VIEWS STOP_MS");
+    count = strtoul(argv[2], NULL, 10);
+    stop_ms = (unsigned)strtoul(argv[3], NULL, 10);
     if (count == 0 || count > VIEWS_MAX)
-        fail("VIEWS must be a number from 1 to 10000");
+        fail("VIEWS must be a number from 1 to 1000");
 
-    leasehold_cluster *c = open_cluster(strcmp(argv[1], "threads") == 0);
+    leasehold_cluster *c = open_cluster();
     check(c, leasehold_cluster_start(c));
     while (started < count)
         usleep(POLL_US);
     printf("leading\n");
     fflush(stdout);
 
-    if (strcmp(argv[2], "outage") == 0)
+    if (strcmp(argv[1], "outage") == 0)
         await_outage();
     else
         stop_as_planned(c);

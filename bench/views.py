@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The time until the last of many views is asked to stop its work: by default, and after leasehold_cluster_use_view_threads().
+"""The time until the last of many views is asked to stop its work.
 
     tests/python bench/views.py --build build/release [--json FOLDER] [--views 100,1000] [--rounds 3]
 
@@ -22,10 +22,10 @@ STOP_MS = 10
 ROUND_S = 120
 
 
-def last_stop_call_ms(build: pathlib.Path, mode: str, event: str, views: str) -> float:
+def last_stop_call_ms(build: pathlib.Path, event: str, views: str) -> float:
     with tempfile.TemporaryDirectory(prefix="leasehold-bench-") as folder:
         kubeconfig = pathlib.Path(folder) / "kubeconfig"
-        command = ["timeout", str(ROUND_S), str(build / "tests" / "bench_many_views"), mode, event, views, str(STOP_MS)]
+        command = ["timeout", str(ROUND_S), str(build / "tests" / "bench_many_views"), event, views, str(STOP_MS)]
         with (DevServer(build / "leasehold", "--enable-faults", kubeconfig=kubeconfig, stderr=subprocess.DEVNULL) as server,
               subprocess.Popen(command, env={"KUBECONFIG": str(kubeconfig)}, stdout=subprocess.PIPE, text=True) as leader):
             assert leader.stdout
@@ -48,10 +48,10 @@ def main() -> None:
     print(f"{machine}; milliseconds until the last stop call: median (longest)", flush=True)
 
     values: dict[str, dict[str, list[float]]] = {}
-    for event, views, mode in itertools.product(("planned", "outage"), options.views.split(","), ("default", "threads")):
-        times = [last_stop_call_ms(options.build.resolve(strict=True), mode, event, views) for _ in range(options.rounds)]
-        values.setdefault(f"views_{event}_{views}", {})[mode] = times
-        print(f"{event:8}{views:>6} views  {mode:8}{statistics.median(times):9.1f} ({max(times):.1f})", flush=True)
+    for event, views in itertools.product(("planned", "outage"), options.views.split(",")):
+        times = [last_stop_call_ms(options.build.resolve(strict=True), event, views) for _ in range(options.rounds)]
+        values[f"views_{event}_{views}"] = {"leasehold": times}
+        print(f"{event:8}{views:>6} views  {statistics.median(times):9.1f} ({max(times):.1f})", flush=True)
     if options.json:
         results.write(options.json, "views", values, machine)
 

@@ -1,4 +1,4 @@
-/* The thread of a view, after leasehold_cluster_use_view_threads(). It only makes the calls that the cluster's thread hands to it.
+/* The thread of a view. It only makes the calls that the cluster's thread hands to it.
  *
  * The cluster's thread never joins such a thread while the cluster runs: a slow destructor of the program's thread-local data would delay
  * the stops of all views. Instead, each thread that ends joins the one that ended before it, and the end of the cluster joins the last. */

@@ -11,6 +11,7 @@ import functools
 import json
 import os
 import pathlib
+import re
 import signal
 import subprocess
 import sys
@@ -18,6 +19,7 @@ import tempfile
 import time
 from collections.abc import Callable
 
+from breaks import judge, upgrade_steps
 from support.overlap import Stamps, overlap
 from support.process import wait_for
 from support.version import VERSION
@@ -35,6 +37,10 @@ DOUBLES = {"test_my_program": ("examples/test_my_program.c",), "test_testing": (
            "test_cpp": ("tests/unit/library/test_cpp.cpp", "tests/unit/library/test_cpp_part.cpp"),
            "test_signals": ("tests/unit/library/test_signals.c", "tests/unit/library/stage_double.c")}
 CONTRACT = "tests/unit/library/contract"
+# Rows of the old table that fail on purpose, with the words of their upgrade steps.
+BROKEN_ROWS = {"leasehold_cluster_view: limits the number of views": "For more than 1,000 views, use several clusters.",
+               "leasehold_cluster_use_view_threads: is too late after the first view, also if that is gone":
+                   "call `leasehold_cluster_use_view_threads()` first"}
 # Settings that no command offers.
 FOR_PROGRAMS = {"confirm-stop": "no", "extended-events": "yes", "leader-address": "yes", "statistics": "yes", "balance": "even", "exec-plugins": "yes",
                 "exit-if-late": "no"}
@@ -73,18 +79,23 @@ class Programs:
         assert ".".join(map(str, int(number, 16).to_bytes(3, "big"))) == VERSION and "/nowhere/at/all" in error, (number, error)
 
     def test_double(self, name: str) -> None:
-        result = self.run(self.new, self.make(name, "leasehold-testing", *(self.old.source / source for source in DOUBLES[name])))
+        program = self.make(name, "leasehold-testing", *(self.old.source / source for source in DOUBLES[name]))
+        result = self.run(self.new, program, TEST_VIEW_THREADS="1")  # the old tests then follow the upgrade step for several views
         assert result.returncode == 0, result.stdout[-1000:] + result.stderr[-3000:]
 
     def contract(self) -> None:
-        """Each row of the old table holds with both of today's libraries. The old run.py prepares what its rows need."""
+        """Each row of the old table holds with both of today's libraries, apart from BROKEN_ROWS. The old run.py prepares what its rows need."""
         table = self.old.source / CONTRACT
         shared = self.compile(table)
+        steps = upgrade_steps((HERE.parents[1] / "CHANGELOG.md").read_text(), VERSION)
         for kind, library, server in (("real", "leasehold", ("--server", str(self.new.leasehold))), ("double", "leasehold-testing", ())):
             program = self.make(f"contract_{kind}", library, *shared, *self.compile(table / kind))
             result = self.run(self.new, self.old.source / "tests/python", str(table / "run.py"), str(program), *server)
             failures = "\n".join(line for line in result.stdout.splitlines() if not line.startswith("ok "))
-            assert result.returncode == 0, f"with lib{library}:\n{failures[-3000:]}\n{result.stderr[-1000:]}"
+            failed = re.findall(r"(?m)^FAILED (.*?) \(\S+:\d+: ", failures)
+            faults = judge(failed, BROKEN_ROWS, steps)
+            is_complete = f"\n{len(failed)} of " in result.stdout and " has no row" not in failures
+            assert is_complete and not faults, f"with lib{library}: {faults}\n{failures[-3000:]}\n{result.stderr[-1000:]}"
 
     def settings(self) -> None:
         """The old library says what the right answers are."""

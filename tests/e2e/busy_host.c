@@ -147,7 +147,8 @@ static void open_what_is_missing(struct choice c)
     leasehold_options_set(options, "retry-period", uses_configmap ? "1s" : "300ms");
     if (!c.slot->service && leasehold_service_open(&c.slot->service, options) < 0)
         errx(1, "no service: %s", leasehold_options_error(options));
-    if (!cluster && (leasehold_cluster_new(&cluster, options) < 0 || leasehold_cluster_start(cluster) < 0))
+    if (!cluster && (leasehold_cluster_new(&cluster, options) < 0 || leasehold_cluster_use_view_threads(cluster) < 0 ||
+                     leasehold_cluster_start(cluster) < 0))
         errx(1, "no cluster: %s", leasehold_options_error(options));
     leasehold_options_unref(options);
 }

@@ -10,7 +10,6 @@
 
 #include <cmocka.h>
 
-#include "mode.h"
 #include "told.h"
 #include "world.h"
 
@@ -20,7 +19,7 @@ static leasehold_cluster *open_cluster(struct world *w, const char *identity)
 {
     leasehold_options *o = world_options(w, identity);
     leasehold_cluster *c = NULL;
-    if (mode_cluster_new(&c, o) < 0)
+    if (leasehold_cluster_new(&c, o) < 0)
         fail_msg("%s", leasehold_options_error(o));
     leasehold_options_unref(o);
     return c;
@@ -553,6 +552,7 @@ static void everything_from_any_thread(void **state)
     static struct hammer h;
     pthread_t threads[THREADS];
     h.cluster = open_cluster(w, "a");
+    assert_int_equal(leasehold_cluster_use_view_threads(h.cluster), 0);
     leasehold_view *v = open_view(h.cluster, "g0");
     for (int i = 0; i < THREADS; i++)
         assert_int_equal(pthread_create(&threads[i], NULL, strike, &h), 0);
@@ -591,7 +591,7 @@ static void bad_input_is_refused_with_a_sentence(void **state)
     assert_int_equal(leasehold_options_set(o, "renew-deadline", "2500ms"), 0);
     assert_int_equal(leasehold_options_set(o, "lock-name", "only"), 0);
     assert_int_equal(leasehold_cluster_new(NULL, o), LEASEHOLD_ERR_ARGUMENT);
-    assert_int_equal(mode_cluster_new(&c, o), 0);
+    assert_int_equal(leasehold_cluster_new(&c, o), 0);
     leasehold_options_unref(o);
     assert_int_equal(leasehold_cluster_view(c, "Bad Name", &v), LEASEHOLD_ERR_ARGUMENT);
     assert_int_equal(leasehold_cluster_error(c, sentence, sizeof sentence), 0);

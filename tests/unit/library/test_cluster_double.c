@@ -8,7 +8,6 @@
 
 #include <cmocka.h>
 
-#include "mode.h"
 #include "told.h"
 
 #define SECOND_NS UINT64_C(1000000000)
@@ -25,7 +24,7 @@ static void open_fixture(struct fixture *f)
     leasehold_options *o = leasehold_options_new();
     assert_int_equal(leasehold_options_set(o, "identity", "a"), 0);
     assert_int_equal(leasehold_options_set(o, "selector", "app=x"), 0);
-    assert_int_equal(mode_cluster_new(&f->cluster, o), 0);
+    assert_int_equal(leasehold_cluster_new(&f->cluster, o), 0);
     leasehold_options_unref(o);
     assert_int_equal(leasehold_cluster_view(f->cluster, "g", &f->view), 0);
     f->service = leasehold_cluster_service(f->cluster);
@@ -102,7 +101,7 @@ static void a_server_that_hangs_ends_the_stop_at_its_deadline(void **state)
     close_fixture(&f);
 }
 
-/* The first stop does not end. Only with view threads does the second one begin. */
+/* The second stop begins although the first does not end. */
 static void an_outage_stops_two_views(void **state)
 {
     (void)state;
@@ -111,6 +110,7 @@ static void an_outage_stops_two_views(void **state)
     leasehold_view *v = NULL;
     open_fixture(&f);
     told_init(&other);
+    assert_int_equal(leasehold_cluster_use_view_threads(f.cluster), 0);
     assert_int_equal(leasehold_cluster_view(f.cluster, "h", &v), 0);
     f.told.hold = other.hold = HOLD_END;
     told_add(&f.told, f.view, false);
@@ -120,10 +120,7 @@ static void an_outage_stops_two_views(void **state)
 
     assert_int_equal(leasehold_testing_hang(f.service, true), 0);
     assert_int_equal(leasehold_testing_advance(f.service, 10 * SECOND_NS), 0);
-    int stopping = mode_has_view_threads() ? 2 : 1;
-    UNTIL(told_is_held(&f.told) + told_is_held(&other) >= stopping);
-    usleep(50000); /* time for a call that must not begin */
-    assert_int_equal(told_is_held(&f.told) + told_is_held(&other), stopping);
+    UNTIL(told_is_held(&f.told) && told_is_held(&other));
 
     assert_int_equal(leasehold_testing_hang(f.service, false), 0);
     told_let_go(&f.told);
@@ -207,6 +204,7 @@ static void views_share_the_members(void **state)
     struct told other;
     leasehold_view *v = NULL;
     open_fixture(&f);
+    assert_int_equal(leasehold_cluster_use_view_threads(f.cluster), 0);
     told_init(&other);
     assert_int_equal(leasehold_cluster_view(f.cluster, "h", &v), 0);
     told_add(&f.told, f.view, true);
@@ -231,7 +229,7 @@ static void two_views_share_a_config_map(void **state)
     assert_int_equal(leasehold_options_set(o, "lock", "configmap"), 0);
     assert_int_equal(leasehold_options_set(o, "lock-name", "shared"), 0);
     assert_int_equal(leasehold_options_set(o, "identity", "a"), 0);
-    assert_int_equal(mode_cluster_new(&f.cluster, o), 0);
+    assert_int_equal(leasehold_cluster_new(&f.cluster, o), 0);
     leasehold_options_unref(o);
     f.service = leasehold_cluster_service(f.cluster);
     told_init(&f.told);

@@ -12,7 +12,6 @@
 
 #include <cmocka.h>
 
-#include "mode.h"
 #include "told.h"
 #include "world.h"
 
@@ -105,7 +104,7 @@ static void remove_user(struct user *u, const struct user *self)
         return;
     stop_work_for_ever(u);
     int result = leasehold_view_remove_listener(u->view, u->id);
-    bool is_ring = result == LEASEHOLD_ERR_TIMEOUT && self && mode_has_view_threads();
+    bool is_ring = result == LEASEHOLD_ERR_TIMEOUT && self;
     EXPECT(result == 0 || is_ring);
     count(&rings, is_ring);
     if (result != 0 || u == self) {
@@ -228,7 +227,8 @@ static leasehold_cluster *open_cluster(struct world *w, const char *identity)
 {
     leasehold_options *o = world_options(w, identity);
     leasehold_cluster *c = NULL;
-    assert_int_equal(mode_cluster_new(&c, o), 0);
+    assert_int_equal(leasehold_cluster_new(&c, o), 0);
+    assert_int_equal(leasehold_cluster_use_view_threads(c), 0);
     leasehold_options_unref(o);
     return c;
 }

@@ -10,8 +10,6 @@
 
 #include <cmocka.h>
 
-#include "mode.h"
-
 #define SECOND UINT64_C(1000000000)
 
 static char sentence[1024];
@@ -194,7 +192,7 @@ static void a_cluster_has_the_sentence_of_the_last_call(void **state)
     leasehold_view *v = NULL;
     const struct leasehold_listener l = { .size = sizeof l, .on_leadership = nothing };
     uint64_t id;
-    assert_int_equal(mode_cluster_new(&c, NULL), 0);
+    assert_int_equal(leasehold_cluster_new(&c, NULL), 0);
     fail_cluster_once(c);
     assert_int_equal(leasehold_cluster_view(c, "g", &v), 0);
     expect(of_cluster(c), "");

@@ -9,7 +9,6 @@
 
 #include <cmocka.h>
 
-#include "mode.h"
 #include "stage.h"
 
 static struct stage *stage;
@@ -42,7 +41,7 @@ static int open_cluster(void **state)
     leasehold_options *o = stage_options(stage);
     sem_init(&host.entered, 0, 0);
     sem_init(&host.may_return, 0, 0);
-    assert_int_equal(mode_cluster_new(&host.cluster, o), 0);
+    assert_int_equal(leasehold_cluster_new(&host.cluster, o), 0);
     leasehold_options_unref(o);
     assert_int_equal(leasehold_cluster_view(host.cluster, "g", &host.view), 0);
     assert_int_equal(leasehold_view_add_listener(host.view, &l, NULL, &host.listener), 0);

@@ -1,4 +1,4 @@
-/* What only a cluster with leasehold_cluster_use_view_threads() does. mode.h runs the other tests of the cluster in that mode, too. */
+/* The threads of views: listeners of several views that run at the same time, and the declaration that allows it. */
 #include <errno.h>
 #include <setjmp.h>
 #include <signal.h>
@@ -63,18 +63,23 @@ bool __wrap_cluster_await_change(leasehold_cluster *c, const struct timespec *en
 
 /* ---- the scene ---- */
 
-static void open_scene(void)
+static void open_undeclared_scene(void)
 {
     scene = (struct scene){ .stage = stage_open() };
     scene.threads_before = world_thread_count();
     leasehold_options *o = stage_options(scene.stage);
     assert_int_equal(leasehold_cluster_new(&scene.cluster, o), 0);
     leasehold_options_unref(o);
-    assert_int_equal(leasehold_cluster_use_view_threads(scene.cluster), 0);
     for (int i = 0; i < VIEWS; i++) {
         told_init(&told[i]);
         assert_int_equal(leasehold_cluster_view(scene.cluster, names[i], &told[i].view), 0);
     }
+}
+
+static void open_scene(void)
+{
+    open_undeclared_scene();
+    assert_int_equal(leasehold_cluster_use_view_threads(scene.cluster), 0);
 }
 
 static void drop_references(void)
@@ -126,6 +131,93 @@ static void meet(void)
     scene.arrived++;
     while (scene.arrived < VIEWS)
         usleep(1000);
+}
+
+/* ---- without the declaration ---- */
+
+static void count_arrival(void *user, leasehold_view *v, const char *leader, bool local)
+{
+    (void)user;
+    (void)v;
+    (void)leader;
+    (void)local;
+    scene.arrived++;
+}
+
+/* Returns what the library has written to stderr. */
+static const char *add_refused_listener(leasehold_view *v)
+{
+    static const struct leasehold_listener l = { .size = sizeof l, .on_leadership = count_arrival };
+    static char text[1024];
+    FILE *file = tmpfile();
+    int before = dup(STDERR_FILENO);
+    assert_non_null(file);
+    assert_true(before >= 0 && dup2(fileno(file), STDERR_FILENO) >= 0);
+    int result = leasehold_view_add_listener(v, &l, NULL, NULL);
+    assert_true(dup2(before, STDERR_FILENO) >= 0);
+    close(before);
+    assert_int_equal(result, LEASEHOLD_ERR_STATE);
+
+    ssize_t length = pread(fileno(file), text, sizeof text - 1, 0);
+    fclose(file);
+    text[length > 0 ? length : 0] = '\0';
+    return text;
+}
+
+static void a_second_view_is_refused_on_stderr(void **state)
+{
+    (void)state;
+    open_undeclared_scene();
+    told_add(&told[0], told[0].view, false);
+    assert_string_equal(add_refused_listener(told[1].view),
+                        "leasehold: group g does not campaign, because its listener was refused: it would run at the same time as the "
+                        "listeners of group f, so protect the data that they share, and first call leasehold_cluster_use_view_threads()\n");
+    assert_int_equal(leasehold_cluster_start(scene.cluster), 0);
+    UNTIL(told_locals(&told[0]) == 1);
+    close_scene();
+    assert_int_equal(scene.arrived, 0);
+}
+
+static void a_refused_view_holds_no_lock(void **state)
+{
+    (void)state;
+    open_undeclared_scene();
+    told_add(&told[0], told[0].view, false);
+    assert_int_equal(leasehold_cluster_start(scene.cluster), 0);
+    for (int i = 1; i < VIEWS; i++) {
+        UNTIL(leasehold_view_is_leading(told[i].view));
+        add_refused_listener(told[i].view);
+        assert_false(leasehold_view_is_leading(told[i].view));
+        UNTIL(is_released(i));
+    }
+
+    /* A program that ignores the refusal may start everything again. */
+    assert_int_equal(leasehold_cluster_stop(scene.cluster), 0);
+    assert_int_equal(leasehold_cluster_wait(scene.cluster, LONG_NS), 0);
+    assert_int_equal(leasehold_view_start(told[1].view), 0);
+    assert_int_equal(leasehold_cluster_start(scene.cluster), 0);
+    assert_null(leasehold_view_group(told[1].view));
+
+    /* The next user of the name gets a view as new, whether or not the old one has been freed yet. */
+    leasehold_view_unref(told[2].view);
+    assert_int_equal(leasehold_cluster_view(scene.cluster, names[2], &told[2].view), 0);
+    UNTIL(leasehold_view_is_leading(told[2].view));
+    close_scene();
+}
+
+/* The only view with listeners has its own thread, too. */
+static void a_lone_hanging_listener_keeps_only_its_own_lock(void **state)
+{
+    (void)state;
+    open_undeclared_scene();
+    told[0].hold = HOLD_LOCAL;
+    told_add(&told[0], told[0].view, false);
+    assert_int_equal(leasehold_cluster_start(scene.cluster), 0);
+    UNTIL(told_is_held(&told[0]) && leasehold_view_is_leading(told[1].view));
+    assert_int_equal(leasehold_view_stop(told[1].view), 0);
+    UNTIL(is_released(1));
+    told_let_go(&told[0]);
+    close_scene();
 }
 
 /* ---- stops ---- */
@@ -490,6 +582,9 @@ static void a_signal_does_not_repeat_a_call(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_second_view_is_refused_on_stderr),
+        cmocka_unit_test(a_refused_view_holds_no_lock),
+        cmocka_unit_test(a_lone_hanging_listener_keeps_only_its_own_lock),
         cmocka_unit_test(a_hanging_listener_keeps_only_its_own_lock),
         cmocka_unit_test(a_stop_needs_no_new_thread),
         cmocka_unit_test(a_view_without_a_thread_is_refused),

@@ -22,12 +22,6 @@ add_test(NAME unit/library/contract/guards COMMAND ${pytest} ${CMAKE_CURRENT_SOU
 
 set_tests_properties(unit/library/contract/real unit/library/contract/double unit/library/contract/guards PROPERTIES TIMEOUT 900 LABELS unit)
 
-# Both tables again, in the other mode of mode.h.
-add_test(NAME unit/library/contract/real/view_threads COMMAND ${run} $<TARGET_FILE:contract_real> ${server})
-add_test(NAME unit/library/contract/double/view_threads COMMAND ${run} $<TARGET_FILE:contract_double>)
-set_tests_properties(unit/library/contract/real/view_threads unit/library/contract/double/view_threads
-  PROPERTIES TIMEOUT 900 LABELS unit ENVIRONMENT TEST_VIEW_THREADS=1)
-
 if(NOT LEASEHOLD_MUTANTS)
   return()
 endif()

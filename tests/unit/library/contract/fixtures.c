@@ -3,8 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../mode.h"
-
 enum { REPEATED_MAX = 300000 };
 
 struct results out;
@@ -272,23 +270,13 @@ leasehold_members *members(void)
 
 /* ---- cluster and its view ---- */
 
-static leasehold_cluster *cluster_made_by(int (*make)(leasehold_cluster **ret, leasehold_options *o))
+leasehold_cluster *cluster(void)
 {
     if (!made.cluster) {
-        CHECK_EQUAL(make(&made.cluster, options()), 0);
+        CHECK_EQUAL(leasehold_cluster_new(&made.cluster, options()), 0);
         server_provide_pod(leasehold_cluster_service(made.cluster));
     }
     return made.cluster;
-}
-
-leasehold_cluster *cluster(void)
-{
-    return cluster_made_by(mode_cluster_new);
-}
-
-leasehold_cluster *default_cluster(void)
-{
-    return cluster_made_by(leasehold_cluster_new);
 }
 
 leasehold_cluster *started_cluster(void)

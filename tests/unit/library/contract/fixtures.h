@@ -103,8 +103,7 @@ leasehold_members *members(void); /* only POD_NAME */
 
 /* ---- cluster and its view ---- */
 
-leasehold_cluster *cluster(void);         /* not started */
-leasehold_cluster *default_cluster(void); /* makes cluster() without view threads, in both modes of mode.h */
+leasehold_cluster *cluster(void); /* not started */
 leasehold_cluster *started_cluster(void);
 leasehold_service *service_of_cluster(void);
 leasehold_view *view(void);

@@ -5,7 +5,7 @@
 
 #include "fixtures.h"
 
-enum { VIEWS_MAX = 10000 };
+enum { VIEWS_MAX = 1000 };
 
 /* ---- cluster ---- */
 
@@ -100,11 +100,17 @@ ROW(leasehold_cluster_view, "limits the number of views")
     for (int i = 0; i < VIEWS_MAX; i++) {
         char name[32];
         snprintf(name, sizeof name, "group-%d", i);
-        CHECK_EQUAL(leasehold_cluster_view(default_cluster(), name, &views[i]), 0);
+        CHECK_EQUAL(leasehold_cluster_view(cluster(), name, &views[i]), 0);
     }
     CHECK_EQUAL(leasehold_cluster_view(cluster(), group_name(), &out.view), LEASEHOLD_ERR_LIMIT);
+    CHECK(out_is_unchanged());
+    CHECK_EQUAL(leasehold_cluster_error(cluster(), out.text, sizeof out.text), 0);
+    CHECK(strstr(out.text, "1000"));
+
     for (int i = 0; i < VIEWS_MAX; i++)
         views[i] = leasehold_view_unref(views[i]);
+    CHECK_EQUAL(leasehold_cluster_wait(cluster(), UINT64_MAX), 0);
+    view(); /* the views that are gone have made room */
 }
 
 FAILS(leasehold_cluster_error(NULL, out.text, sizeof out.text), LEASEHOLD_ERR_ARGUMENT);

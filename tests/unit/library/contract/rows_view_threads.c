@@ -1,12 +1,9 @@
 /* leasehold_cluster_use_view_threads(), and the cases of other functions that need it. */
 #include <stdatomic.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "fixtures.h"
-
-enum { VIEWS_MAX = 1000 };
 
 static leasehold_cluster *threaded_cluster(void)
 {
@@ -18,19 +15,6 @@ RETURNS(leasehold_cluster_use_view_threads(cluster()), 0);
 RETURNS(leasehold_cluster_use_view_threads(started_cluster()), 0);
 FAILS(leasehold_cluster_use_view_threads(NULL), LEASEHOLD_ERR_ARGUMENT);
 
-ROW(leasehold_cluster_use_view_threads, "is too late after the first view, also if that is gone")
-{
-    leasehold_view *v = NULL;
-    CHECK_EQUAL(leasehold_cluster_view(default_cluster(), group_name(), &v), 0);
-    CHECK_EQUAL(leasehold_cluster_use_view_threads(cluster()), LEASEHOLD_ERR_STATE);
-    CHECK_EQUAL(leasehold_cluster_error(cluster(), out.text, sizeof out.text), 0);
-    CHECK(has_text(out.text));
-
-    leasehold_view_unref(v);
-    CHECK_EQUAL(leasehold_cluster_wait(cluster(), UINT64_MAX), 0);
-    CHECK_EQUAL(leasehold_cluster_use_view_threads(cluster()), LEASEHOLD_ERR_STATE);
-}
-
 ROW(leasehold_cluster_use_view_threads, "a second call does nothing")
 {
     threaded_cluster();
@@ -39,31 +23,54 @@ ROW(leasehold_cluster_use_view_threads, "a second call does nothing")
     CHECK(leasehold_view_is_leading(view()));
 }
 
-ROW(leasehold_cluster_view, "has a lower limit with view threads")
-{
-    static leasehold_view *views[VIEWS_MAX];
-    threaded_cluster();
-    for (int i = 0; i < VIEWS_MAX; i++) {
-        char name[32];
-        snprintf(name, sizeof name, "group-%d", i);
-        CHECK_EQUAL(leasehold_cluster_view(cluster(), name, &views[i]), 0);
-    }
-    CHECK_EQUAL(leasehold_cluster_view(cluster(), group_name(), &out.view), LEASEHOLD_ERR_LIMIT);
-    CHECK(out_is_unchanged());
-    CHECK_EQUAL(leasehold_cluster_error(cluster(), out.text, sizeof out.text), 0);
-    CHECK(strstr(out.text, "1000"));
+/* ---- a listener on a second view ---- */
 
-    for (int i = 0; i < VIEWS_MAX; i++)
-        views[i] = leasehold_view_unref(views[i]);
-    CHECK_EQUAL(leasehold_cluster_wait(cluster(), UINT64_MAX), 0);
-    view(); /* the views that are gone have made room */
+static void ignore(void *user, leasehold_view *v, const char *identity, bool local)
+{
+    (void)user;
+    (void)v;
+    (void)identity;
+    (void)local;
 }
 
-ROW(leasehold_cluster_start, "a forked child cannot use a cluster with view threads")
+static const struct leasehold_listener ignoring = { .size = sizeof ignoring, .on_leadership = ignore };
+
+/* Returns a reference to another view than view(), with a listener. */
+static leasehold_view *listened_view(void)
 {
+    leasehold_view *v = NULL;
+    CHECK_EQUAL(leasehold_cluster_view(cluster(), "other", &v), 0);
+    CHECK_EQUAL(leasehold_view_add_listener(v, &ignoring, NULL, NULL), 0);
+    return v;
+}
+
+ROW(leasehold_view_add_listener, "refuses a second view until the listeners are declared thread-safe")
+{
+    leasehold_view *first = listened_view();
+    CHECK_EQUAL(leasehold_view_add_listener(view(), &ignoring, NULL, &out.id), LEASEHOLD_ERR_STATE);
+    CHECK(out_is_unchanged());
+    CHECK_EQUAL(leasehold_cluster_error(cluster(), out.text, sizeof out.text), 0);
+    CHECK(strstr(out.text, "leasehold_cluster_use_view_threads()"));
+
     threaded_cluster();
-    CHECK(!leasehold_view_is_leading(inherited(leading_view())));
-    CHECK_EQUAL(leasehold_cluster_start(cluster()), LEASEHOLD_ERR_FORKED);
+    CHECK_EQUAL(leasehold_view_add_listener(view(), &ignoring, NULL, NULL), 0);
+    leading_view();
+    leasehold_view_unref(first);
+}
+
+ROW(leasehold_view_add_listener, "a view that is gone still counts, and its name may come back")
+{
+    leasehold_view_unref(listened_view());
+    CHECK_EQUAL(leasehold_cluster_wait(cluster(), UINT64_MAX), 0);
+    CHECK_EQUAL(leasehold_view_add_listener(view(), &ignoring, NULL, NULL), LEASEHOLD_ERR_STATE);
+    leasehold_view_unref(listened_view());
+}
+
+ROW(leasehold_cluster_view, "a view without listeners needs no declaration")
+{
+    leasehold_view *first = listened_view();
+    leading_view();
+    leasehold_view_unref(first);
 }
 
 /* ---- two listeners that run at the same time ---- */
@@ -91,7 +98,7 @@ static void remove_other(void *user, leasehold_view *v, const char *identity, bo
     returned++;
 }
 
-ROW(leasehold_view_remove_listener, "with view threads, one of two listeners that remove each other gets an error")
+ROW(leasehold_view_remove_listener, "one of two listeners that remove each other gets an error")
 {
     const struct leasehold_listener l = { .size = sizeof l, .on_leadership = remove_other };
     CHECK_EQUAL(leasehold_cluster_view(threaded_cluster(), "other", &out.view), 0);
