@@ -115,7 +115,7 @@ CASES = [
 
     Case("rust", "freeze", "late", NO_CHECK_AFTER_THE_WAIT, BESIDE),
     Case("rust", "TERM", "late", NO_CHECK_AFTER_THE_WAIT, LATE),
-    Case("threads", "TERM", "late", NO_SECOND_CHECK, SET_ASIDE),
+    Case("threads", "TERM", "fails", NO_SECOND_CHECK, SET_ASIDE),
     Case("threads", "TERM", "fails", ((r"term.check\(\)\n +", "if term.is_valid(): "),), LOST),
     Case("threads", "TERM", "idle", ((r"with open_queue\(\) as queue", "if queue := open_queue().__enter__()"),), STILL_OPEN),
     Case("asyncio", "TERM", "fails", NO_SECOND_CHECK, SET_ASIDE),

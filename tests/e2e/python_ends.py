@@ -461,10 +461,10 @@ class Simulated(unittest.TestCase):
 
     def test_a_wrapped_end_of_an_earlier_term(self):
         def group(error):
-            raise builtins.ExceptionGroup("cannot save", [error])
+            raise builtins.BaseExceptionGroup("cannot save", [error])
 
         for wrap in [self.cause] + [group] * (sys.version_info >= (3, 11)):
-            with self.subTest(wrap.__name__), self.assertRaisesRegex(Exception, "cannot save"):
+            with self.subTest(wrap.__name__), self.assertRaisesRegex(BaseException, "cannot save"):
                 self.check_first_term(wrap)
 
     def test_a_wrapped_end_of_another_group(self):

@@ -9,7 +9,7 @@ import enum
 import sys
 from typing import TYPE_CHECKING, Optional, Union
 
-from . import _checks, _errors, _host, _native
+from . import _errors, _host, _native
 from ._members import Member, Roster
 
 if TYPE_CHECKING:
@@ -42,10 +42,19 @@ class EventKind(enum.IntEnum):
         return type(self), (self.value,)  # Python 3.11.2 pickles by name, and cannot look up the name of an unknown kind
 
 
-class TermEnded(Exception):
-    """The term is over: another process may lead now. `except Exception` catches this, too, but the work must not continue."""
+class TermEnded(BaseException):
+    """The term is over: another process may lead now. Like asyncio.CancelledError, it passes `except Exception`, since the work must not continue."""
 
     _election: Optional[tuple[int, str]] = None  # of the term whose check() has raised it; plain values, so that it can be pickled
+
+
+def _let_pools_pass_it_on() -> None:
+    """The pools of multiprocessing pass on only an Exception. Any other error ends their thread, and the caller of the job waits for ever.
+
+    That module uses the name only in `except Exception`, so a global of that name makes it catch TermEnded, too. Raising a subclass of Exception
+    instead would let the job itself swallow it."""
+    if pools := sys.modules.get("multiprocessing.pool"):
+        vars(pools).setdefault("Exception", (Exception, TermEnded))
 
 
 class Group:
@@ -57,7 +66,6 @@ class Group:
         # It outlives the service, since another thread may be in is_leading() while the service is closed. None: see _abandon().
         self._handle: Optional[_native.Handle] = _native.Handle(handle, self._library.group_unref)
         self._kills_if_late = False
-        self._failed_checks: dict[int, _checks.FailedChecks] = {}  # by term, while lead() runs its work
         self.name = name
         self.identity: str = self._library.group_identity(handle).decode()
 
@@ -148,19 +156,13 @@ class Term:
         return current is not None and current.number == self.number
 
     def check(self) -> int:
-        """Returns the fencing token, or raises TermEnded if the work must stop.
-
-        `except Exception` also catches TermEnded. If a loop continues after errors, call check() again in that handler. The tenth
-        failure in one task or thread of the work logs a warning, once in a term."""
+        """Returns the fencing token, or raises TermEnded if the work must stop."""
         if not self.is_valid():
-            # A test's stand-in for the group has no counts, or a mock of them. A mock with `spec` would pass isinstance().
-            counts = getattr(self.group, "_failed_checks", None)
-            if type(counts) is dict and (failed := counts.get(self.number)):
-                failed.add(sys._getframe().f_back)
             raise self._end()
         return self.token
 
     def _end(self) -> TermEnded:
+        _let_pools_pass_it_on()
         error = TermEnded(f"this process does not lead {self.group.name} any more")
         with contextlib.suppress(AttributeError):  # a test's stand-in for the group may have only the public names
             error._election = self.group._election()

@@ -10,7 +10,6 @@ import traceback
 from typing import Iterable, Iterator, Optional, Union
 
 from ._base import BaseService, log
-from ._checks import FailedChecks
 from ._group import Event, EventKind, Group, Term, TermEnded
 from ._settings import GroupOptions
 
@@ -99,7 +98,6 @@ class Leading:
         if event.kind == EventKind.STARTED_LEADING and self in self._service._calls:
             assert event.token is not None
             self._service._led[event.group] = event.term
-            event.group._failed_checks[event.term] = FailedChecks(event.group.name)
             self.start(Term(event.group, event.term, event.token, event.lock_uid))
         elif event.kind == EventKind.STOP_WORK and self._service._led.get(event.group) == event.term:
             self.cancel(event)
@@ -123,13 +121,12 @@ class Leading:
             names = ", ".join(sorted(group.name for group in list(self.open)))
             self.close()
             log.error("the work has raised %r, so this process leaves the election of %s", failure, names,
-                      exc_info=failure if isinstance(failure, Exception) else None)
+                      exc_info=None if isinstance(failure, (KeyboardInterrupt, SystemExit)) else failure)
         elif _is_stale(failure, term):
             log.warning("the work has ended, since it has checked an earlier term: use the Term that each call of the work gets", exc_info=failure)
 
     def ended(self, term: Term) -> None:
         """All work of a term has ended: the lock may be released. Any thread may call it."""
-        term.group._failed_checks.pop(term.number, None)
         self._service._work_ended(term)
 
     def end(self) -> None:
