@@ -77,12 +77,16 @@ async def main():
         async with connection.transaction():
             await connection.execute(QUERY)
 
+    async def plain(term):
+        kept.append(connection := await asyncpg.connect(**SERVER))
+        await connection.execute(QUERY)
+
     async def pooled(term):
         await pool.execute(QUERY)
 
     kept, pool, other = [], await asyncpg.create_pool(**SERVER, min_size=1), await asyncpg.connect(**SERVER)
     await other.execute("CREATE TABLE reports (id int)")
-    for work in (transaction, pooled):
+    for work in (transaction, pooled, plain):
         await other.execute("SELECT pg_advisory_lock(1)")
         async with leasehold.AsyncService() as service:
             leading = asyncio.create_task(service.lead("reports", work))
@@ -211,7 +215,7 @@ class Asyncpg(Application):
 
         self.write("main.py", ASYNCPG)
         self.assertEqual(self.start("main", "main.py", scratch.name).wait(PATIENCE), 0, self.log("main"))
-        self.assertEqual(re.findall(r"(?m)^\w+ \d+$", self.log("main")), ["transaction 0", "pooled 0"], self.log("main"))
+        self.assertEqual(re.findall(r"(?m)^\w+ \d+$", self.log("main")), ["transaction 0", "pooled 0", "plain 0"], self.log("main"))
 
 
 class Django(Application):

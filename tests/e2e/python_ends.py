@@ -269,15 +269,13 @@ asyncio.run(slow_main())
         self.check_descendants_end(["exec", sys.executable, "-c", POOL, "saves"], "works\nsaved\n")
 
     def test_a_second_interrupt(self):
-        """docs/python.md warns of it."""
-        process, rival = self.start(ENDS + "asyncio.run(election())", "saves")
+        process, _ = self.start(ENDS + "asyncio.run(election())", "saves")
         process.send_signal(signal.SIGINT)
         self.says("cleans up")
         process.send_signal(signal.SIGINT)
         self.assertNotEqual(process.wait(PATIENCE_S), 0)
         self.assertNotIn("ended", self.out.read_text())
-        if hasattr(asyncio, "Runner"):  # before Python 3.11, the second one ends the event loop
-            wait_for(rival.is_leading, "the rival to lead")
+        self.assertNotIn(self.lease("reports")["spec"].get("holderIdentity"), (None, "", "rival"), "the lock was released")
 
     def test_a_closed_event_loop(self):
         self.environment["MALLOC_PERTURB_"] = "165"

@@ -2,18 +2,22 @@
 from __future__ import annotations
 
 import contextlib
+import contextvars
 import ctypes
 import dataclasses
 import datetime
 import enum
 import sys
-from typing import TYPE_CHECKING, Optional, Union
+from typing import TYPE_CHECKING, Callable, Optional, Union
 
 from . import _errors, _host, _native
 from ._members import Member, Roster
 
 if TYPE_CHECKING:
     from ._base import BaseService
+
+# Term.check() calls it before it raises TermEnded. The work of AsyncService.lead() sets it.
+on_failed_check: contextvars.ContextVar[Callable[[Term], None]] = contextvars.ContextVar("leasehold check", default=lambda _term: None)
 
 
 class EventKind(enum.IntEnum):
@@ -158,6 +162,7 @@ class Term:
     def check(self) -> int:
         """Returns the fencing token, or raises TermEnded if the work must stop."""
         if not self.is_valid():
+            on_failed_check.get()(self)
             raise self._end()
         return self.token
 

@@ -1,20 +1,27 @@
-"""Notices that the program cancels all of its tasks, as asyncio.run() does when main() has returned.
+"""Notices a *sweep*: the program cancels all of its tasks, as asyncio.run() does when main() has returned.
 
 A cancellation of the work's task does not prove that: asyncio.timeout(), TaskGroup and anyio cancel it, too, and the work then continues. So a decoy
-task waits beside it, which the program can find only by asyncio.all_tasks(). A sweep cancels both tasks in one turn of the event loop.
+task waits beside it, which the program can find only by asyncio.all_tasks(). A sweep cancels both tasks in one turn of the event loop, or only the
+decoy if the work's task has ended.
 """
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import functools
 from collections.abc import Callable
 from typing import Any
 
 
-def watch(task: asyncio.Task[Any], swept: Callable[[], None]) -> None:
-    """Calls `swept` during a sweep that reaches this task, before any task has made another step."""
-    loop, ended = task.get_loop(), asyncio.Event()
-    decoy = asyncio.Task(ended.wait(), loop=loop, name=task.get_name())
+def watch(task: asyncio.Task[Any], swept: Callable[[], None], ended: asyncio.Event) -> None:
+    """Until `ended` is set, calls `swept` during each sweep, before any task has made another step."""
+    async def wait() -> None:
+        while not ended.is_set():  # a handler of SIGTERM may sweep, and then asyncio.run()
+            with contextlib.suppress(asyncio.CancelledError):
+                await ended.wait()
+
+    loop = task.get_loop()
+    decoy = asyncio.Task(wait(), loop=loop, name=task.get_name())
     cancelled: set[asyncio.Task[Any]] = set()  # in this turn
 
     def cancel(target: asyncio.Task[Any], original: Callable[..., bool], /, *arguments: Any, **keywords: Any) -> bool:
@@ -22,14 +29,10 @@ def watch(task: asyncio.Task[Any], swept: Callable[[], None]) -> None:
             return False
         cancelled.add(target)
         loop.call_soon(cancelled.clear)
-        if cancelled == {task, decoy}:
+        if decoy in cancelled and (task in cancelled or task.done()):
             swept()
         return True
 
-    def end(_task: object) -> None:
-        ended.set()
-        del task.cancel, decoy.cancel
-
     for each in (task, decoy):
         setattr(each, "cancel", functools.partial(cancel, each, each.cancel))  # noqa: B010 (mypy rejects an assignment to a method)
-    task.add_done_callback(end)
+        each.add_done_callback(lambda done: delattr(done, "cancel"))

@@ -1,0 +1,360 @@
+"""AsyncService holds the lock until the clean-up of its work has ended. It needs the environment of python_package.py."""
+from __future__ import annotations
+
+import asyncio
+import concurrent.futures
+import contextlib
+import contextvars
+import io
+import logging
+import signal
+import subprocess
+import threading
+from unittest import mock
+
+import leasehold
+import pytest
+from e2e.python_package import PATIENCE_S
+from e2e.python_work import Rival
+from leasehold import _strays
+from leasehold.testing import Cluster
+from support.process import signal_all, tree_of, wait_for
+
+FOR_EVER_S = 1000
+
+
+@pytest.fixture
+def warnings():
+    text, log = io.StringIO(), logging.getLogger("leasehold")
+    with mock.patch.object(log, "handlers", [logging.StreamHandler(text)]):
+        log.setLevel(logging.WARNING)
+        yield text.getvalue
+
+
+@pytest.fixture
+def cluster(warnings):
+    with Cluster() as cluster:
+        yield cluster
+
+
+def first_term(cluster, work):
+    """Runs `work` in the first term. Returns the seconds from its start to that of the second term."""
+    async def each(term):
+        starts.append(cluster.time())
+        if term.number == 1:
+            await work(term)
+        else:
+            cluster.stop()
+
+    async def main():
+        async with leasehold.AsyncService() as service:
+            await asyncio.wait_for(service.lead("reports", each), 300)
+
+    starts = []
+    asyncio.run(main())
+    return starts[1] - starts[0]
+
+
+def end_in_this_step(cluster, term):
+    term.group.resign()
+    cluster.wait_until(lambda: not term.is_valid())
+
+
+# ---- shapes of work: each runs a coroutine in another way ----
+
+async def directly(steps):
+    await steps
+
+
+async def in_task(steps):
+    await asyncio.create_task(steps)
+
+
+async def gathered(steps):
+    await asyncio.gather(asyncio.sleep(FOR_EVER_S), steps)
+
+
+async def left_behind(steps):
+    await asyncio.wait([asyncio.create_task(steps)])
+
+
+async def in_task_group(steps):
+    async with asyncio.TaskGroup() as group:
+        group.create_task(steps)
+
+
+async def in_two_task_groups(steps):
+    await in_task_group(in_task_group(steps))
+
+
+SHAPES = [directly, in_task, gathered, left_behind, in_task_group, in_two_task_groups]
+
+
+# ---- TermEnded begins the clean-up ----
+
+@pytest.mark.parametrize("shape", SHAPES)
+def test_the_first_cancellation_spares_a_clean_up_that_check_has_begun(cluster, warnings, shape):
+    async def steps(term):
+        try:
+            end_in_this_step(cluster, term)
+            term.check()
+        finally:
+            with contextlib.suppress(asyncio.TimeoutError):
+                async with asyncio.timeout(9):  # its cancellation must arrive
+                    await asyncio.sleep(FOR_EVER_S)
+            saved.append(term.group.leader() == term.group.identity)
+
+    saved = []
+    first_term(cluster, lambda term: shape(steps(term)))
+    assert saved == [True]
+    assert "still runs" not in warnings()
+
+
+@pytest.mark.parametrize("shape", SHAPES)
+def test_work_that_catches_term_ended_is_cancelled_later(cluster, warnings, shape):
+    async def steps(term):
+        end_in_this_step(cluster, term)
+        with contextlib.suppress(leasehold.TermEnded):
+            term.check()
+        await asyncio.sleep(FOR_EVER_S)
+
+    assert 10 < first_term(cluster, lambda term: shape(steps(term))) < 15
+    assert warnings().count("still runs 10 s after check()") == 1
+
+
+def test_a_failed_check_in_a_thread_does_not_delay_the_cancellation(cluster):
+    async def work(term):
+        end_in_this_step(cluster, term)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            pool.submit(contextvars.copy_context().run, term.check)
+        await asyncio.sleep(FOR_EVER_S)
+
+    assert first_term(cluster, work) < 5
+
+
+# ---- the task of a driver ----
+
+@pytest.mark.parametrize("shape", SHAPES)
+@pytest.mark.parametrize(("abort_s", "is_sent"), [(1.8, True), (2.2, False)])
+def test_a_driver_gets_time_to_abort_its_query(cluster, shape, abort_s, is_sent):
+    async def abort(term):
+        await asyncio.sleep(abort_s)
+        sent.append(term.group.leader() == term.group.identity)
+
+    async def query(term):
+        term.group.resign()
+        try:
+            await asyncio.sleep(FOR_EVER_S)
+        finally:
+            aborts.append(asyncio.create_task(abort(term)))
+
+    sent, aborts = [], []
+    first_term(cluster, lambda term: shape(query(term)))
+    assert sent == [True] * (is_sent or shape is left_behind)  # there it begins after the end of the work, and has no limit
+
+
+# ---- an exit ----
+
+def sweep():
+    for task in asyncio.all_tasks() - {asyncio.current_task()}:
+        task.cancel()
+
+
+def exit_by(cluster, shape, begin, clean_up):
+    """main() calls `begin`, and returns a second later. Returns whether the clean-up has ended, and whether the lock was released."""
+    async def steps():
+        try:
+            working.append(True)
+            await asyncio.sleep(FOR_EVER_S)
+        finally:
+            await clean_up()
+            ended.append(True)
+
+    async def election():
+        async with leasehold.AsyncService() as service:
+            await service.lead("reports", lambda term: shape(steps()))
+
+    async def main():
+        leading = asyncio.create_task(election())
+        while not working:
+            await asyncio.sleep(0.1)
+        begin(leading)
+        await asyncio.sleep(1)
+
+    working, ended = [], []
+    with leasehold.Service() as observer:
+        observed = observer.observe("reports")
+        with contextlib.suppress(KeyboardInterrupt):
+            asyncio.run(main())
+        cluster.advance(0.1)
+        return bool(ended), not observed.leader()
+
+
+@pytest.mark.parametrize("shape", SHAPES)
+@pytest.mark.parametrize("begin", [asyncio.Task.cancel, lambda _: sweep()], ids=["cancel", "sweep"])
+def test_the_lease_expires_if_an_exit_interrupts_the_clean_up(cluster, warnings, shape, begin):
+    assert exit_by(cluster, shape, begin, lambda: asyncio.sleep(5)) == (False, False)
+    assert "the exit has interrupted the clean-up" in warnings()
+
+
+@pytest.mark.parametrize("shape", SHAPES)
+def test_the_lock_is_released_if_the_clean_up_ends_before_the_exit(cluster, shape):
+    assert exit_by(cluster, shape, asyncio.Task.cancel, lambda: asyncio.sleep(0.5)) == (True, True)
+
+
+@pytest.mark.parametrize("shape", SHAPES)
+def test_one_sweep_releases_the_lock_only_after_a_whole_clean_up(cluster, shape):
+    """In a TaskGroup, that depends on the order in which asyncio cancels the tasks."""
+    async def clean_up():
+        with contextlib.suppress(asyncio.TimeoutError, asyncio.CancelledError):  # Python 3.11.2 raises the latter in a cancelled task
+            async with asyncio.timeout(2) as timeout:
+                await asyncio.sleep(FOR_EVER_S)
+        if not timeout.expired():
+            raise asyncio.CancelledError
+
+    ended, released = exit_by(cluster, shape, lambda _: None, clean_up)
+    assert ended or not released
+    assert released or shape in (in_task_group, in_two_task_groups)
+
+
+def test_the_lease_expires_if_a_sweep_makes_the_work_cancel_a_task_again(cluster):
+    """As a TaskGroup does, but in a fixed order."""
+    async def cancels_again(steps):
+        task = asyncio.create_task(steps)
+        try:
+            await asyncio.sleep(FOR_EVER_S)
+        finally:
+            await asyncio.sleep(0.1)
+            task.cancel()
+
+    assert exit_by(cluster, cancels_again, lambda _: None, lambda: asyncio.sleep(5)) == (False, False)
+
+
+def test_the_lease_expires_if_ctrl_c_interrupts_a_blocking_clean_up(cluster):
+    async def clean_up():
+        asyncio.current_task().add_done_callback(asyncio.Task.exception)  # or asyncio logs it
+        raise KeyboardInterrupt
+
+    assert exit_by(cluster, directly, asyncio.Task.cancel, clean_up) == (False, False)
+
+
+# ---- strays ----
+
+@contextlib.contextmanager
+def thread():
+    stop = threading.Event()
+    running = threading.Thread(target=stop.wait)
+    running.start()
+    try:
+        yield
+    finally:
+        stop.set()
+        running.join()
+
+
+@contextlib.contextmanager
+def child():
+    with subprocess.Popen(["cat"], stdin=subprocess.PIPE) as process:
+        yield process
+
+
+@pytest.mark.parametrize("stray", [thread, child])
+def test_only_what_has_begun_later_is_a_stray(stray):
+    with stray():
+        strays = _strays.Strays()
+        assert not strays.exist()
+        with stray():
+            assert strays.exist()
+        assert not strays.exist()
+
+
+def test_an_idle_pool_and_a_dead_child_are_no_strays():
+    strays = _strays.Strays()
+    with concurrent.futures.ThreadPoolExecutor(thread_name_prefix="own") as pool, child() as process:
+        pool.submit(int).result()
+        process.kill()
+        wait_for(lambda: not strays.exist(), "the death of the child")
+        assert process.wait() == -signal.SIGKILL
+
+
+def test_a_child_is_a_stray_without_a_list_in_proc():
+    strays = _strays.Strays()
+    with mock.patch("glob.glob", return_value=[]), child():
+        assert strays.exist()
+
+
+@pytest.fixture
+def few_polls():
+    with mock.patch("leasehold._work.STRAYS_POLL_S", 1):
+        yield
+
+
+@pytest.mark.usefixtures("few_polls")
+def test_a_handover_waits_for_the_strays_of_a_late_cancellation(cluster):
+    async def work(term):
+        strays.enter_context(thread())
+        try:
+            end_in_this_step(cluster, term)
+            term.check()
+        finally:
+            await asyncio.sleep(FOR_EVER_S)
+
+    with contextlib.ExitStack() as strays:
+        assert 25 < first_term(cluster, work) < 31
+
+
+@pytest.mark.usefixtures("few_polls")
+@pytest.mark.parametrize(("stray", "waits"), [(thread, True), (child, True), (contextlib.nullcontext, False)])
+def test_the_strays_of_a_second_cancellation_delay_the_next_term(cluster, stray, waits):
+    """The test double ends no process."""
+    async def work(term):
+        strays.enter_context(stray())
+        cluster.cut()
+        asyncio.get_running_loop().call_later(20, cluster.cut, False)
+        try:
+            await asyncio.sleep(FOR_EVER_S)
+        finally:
+            await asyncio.sleep(FOR_EVER_S)
+
+    with contextlib.ExitStack() as strays:
+        assert (70 < first_term(cluster, work) < 80) == waits
+
+
+LEAVES = """
+import asyncio, subprocess, sys, threading, time, leasehold
+
+async def work(term):
+    if sys.argv[1] == "thread":
+        threading.Thread(target=time.sleep, args=(600,), daemon=True).start()
+    else:
+        child = subprocess.Popen(["sleep", "600"])
+    try:
+        print("works", flush=True)
+        await asyncio.sleep(600)
+    finally:
+        await asyncio.sleep(600)
+
+async def main():
+    async with leasehold.AsyncService() as service:
+        await service.lead("reports", work)
+
+asyncio.run(main())
+"""
+
+
+class Outage(Rival):
+    def check_exit(self, stray):
+        self.environment["LEASEHOLD_USER_AGENT"] = "cut-off"
+        process = self.run_program(LEAVES, stray)
+        wait_for(self.out.read_text, "the work")
+        self.addCleanup(signal_all, tree_of(process.pid)[1:], signal.SIGKILL)
+        self.fault(action="hang", user_agent="cut-off")
+        self.assertEqual(process.wait(PATIENCE_S), 75, (self.folder / "err").read_text())
+
+    @pytest.mark.timed
+    def test_a_thread_that_is_left_ends_the_process(self):
+        self.check_exit("thread")
+
+    @pytest.mark.timed
+    def test_a_child_that_is_left_ends_the_process(self):
+        self.check_exit("child")
