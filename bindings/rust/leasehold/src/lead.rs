@@ -87,9 +87,9 @@ impl Group {
         None
     }
 
-    /// As [`lead()`](Group::lead), but lets `work` end by itself: it waits for [`Term::stopping()`], saves what it has to save, and returns. If it has
-    /// not returned within [`Term::time_left()`], it is cancelled. Use [`Settings::stop_timeout()`](crate::Settings::stop_timeout) to reserve the time
-    /// that it needs.
+    /// As [`lead()`](Group::lead), but lets `work` end by itself: it waits for [`Term::stopping()`], saves what it has to save, and returns. It is
+    /// cancelled when [`Term::time_left()`] reaches zero. In a handover, each renewal extends that time, so work that never returns keeps the lock.
+    /// Use [`Settings::stop_timeout()`](crate::Settings::stop_timeout) to reserve the time that it needs in an outage.
     ///
     /// What `work` returns after it was asked to stop is dropped, and this process campaigns again. If saving can fail, use
     /// [`lead_each_term()`](Group::lead_each_term), which returns the error.
@@ -133,8 +133,8 @@ impl Group {
     ///
     /// - If `work` returns `Ok(())`, the lock is released, and this process campaigns again after the retry period.
     /// - If `work` returns an error, also after it was asked to stop, this process leaves the election, and the error is returned.
-    /// - If `work` has not returned within [`Term::time_left()`] after it was asked to stop, it is cancelled, also in a planned handover. A warning
-    ///   is logged, and no error is returned. A save that must not be cancelled belongs into `tokio::spawn()`, with a clone of the [`Term`].
+    /// - If [`Term::time_left()`] reaches zero after `work` was asked to stop, it is cancelled. A warning is logged, and no error is returned. A
+    ///   handover waits for `work` as long as the lease can be renewed.
     /// - If the group or the service is closed, `lead_each_term()` returns `Ok(())`.
     ///
     /// ```no_run

@@ -10,6 +10,7 @@ use crate::event::Queue;
 use crate::group::GroupState;
 use crate::logging::Logging;
 use crate::members::Changes;
+use crate::settings::EXTENDED_EVENTS;
 use crate::watched::Watched;
 use crate::{ffi, Error, Event, Events, Group, Members, Settings};
 
@@ -45,6 +46,8 @@ pub(crate) struct Shared {
     rosters: Mutex<HashMap<usize, Weak<Watched<Changes>>>>,
     queues: Mutex<Vec<Weak<Watched<Queue>>>>,
     logging: Option<Arc<Logging>>,
+    /// The settings of the service have `extended-events=yes`.
+    publishes_renewals: bool,
     /// Set when the thread reads no more events.
     end: Watched<Option<Result<(), Error>>>,
     /// Only with a test server.
@@ -65,8 +68,11 @@ impl Shared {
         let result = self.read_events(|event| {
             let key = event.group();
             let state = key.and_then(|key| lock(&self.groups).get(&key).cloned());
+            let is_renewal = event.kind() == sys::LEASEHOLD_EVENT_EXTENDED;
             // Subscribers first: by the time that a program reacts to the end of a term, its log has the reason.
-            self.publish(Event::new(&event, state.as_ref().map(|state| state.handle.name())), state.as_deref());
+            if !is_renewal || state.as_ref().is_some_and(|state| state.publishes_renewals) {
+                self.publish(Event::new(&event, state.as_ref().map(|state| state.handle.name())), state.as_deref());
+            }
             let changes = event.roster().and_then(|key| lock(&self.rosters).get(&key).and_then(Weak::upgrade));
             if let Some(changes) = changes {
                 changes.change(|changes| changes.count += 1);
@@ -131,19 +137,20 @@ impl Shared {
 
     fn open_group(&self, name: &str, role: i32, settings: &Settings) -> Result<Arc<GroupState>, Error> {
         let name = ffi::c_string("the name of the group", name)?;
-        let overrides = settings.for_group()?;
+        let (overrides, publishes_renewals) = settings.for_election(self.publishes_renewals)?;
         // Held until the group is in the map: its first event may come at once.
         let mut groups = lock(&self.groups);
         if let Some(Err(error)) = self.end.read(|end| end.clone()) {
             return Err(error);
         }
-        let state = Arc::new(GroupState::new(self.service.open_group(&name, role, Some(&overrides))?));
+        let state =
+            Arc::new(GroupState::new(self.service.open_group(&name, role, Some(&overrides))?, publishes_renewals));
         groups.insert(state.handle.key(), state.clone());
         Ok(state)
     }
 
     fn open_roster(&self, settings: &Settings) -> Result<(ffi::Roster, Arc<Watched<Changes>>), Error> {
-        let overrides = settings.for_group()?;
+        let overrides = settings.for_roster()?;
         let _one_at_a_time = lock(&self.groups);
         let mut rosters = lock(&self.rosters);
         if let Some(Err(error)) = self.end.read(|end| end.clone()) {
@@ -210,6 +217,7 @@ impl Service {
     pub fn open(settings: &Settings) -> Result<Service, Error> {
         let (options, logging) = settings.for_service()?;
         let shared = Arc::new(Shared {
+            publishes_renewals: options.get(EXTENDED_EVENTS) == "yes",
             service: ffi::Service::open(options)?,
             groups: Mutex::default(),
             rosters: Mutex::default(),

@@ -1,5 +1,5 @@
 //! The settings of a service or a group.
-use std::ffi::{OsStr, OsString};
+use std::ffi::{CStr, OsStr, OsString};
 use std::fmt;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
@@ -11,6 +11,8 @@ use leasehold_sys as sys;
 use crate::ffi::{c_string, LogFunction, Options};
 use crate::logging::Logging;
 use crate::Error;
+
+pub(crate) const EXTENDED_EVENTS: &CStr = c"extended-events";
 
 /// Settings of a [`Service`](crate::Service) or of one [`Group`](crate::Group).
 ///
@@ -152,10 +154,21 @@ impl Settings {
     }
 
     /// Only the values that were set here: the others are those of the service.
-    pub(crate) fn for_group(&self) -> Result<Options, Error> {
+    pub(crate) fn for_roster(&self) -> Result<Options, Error> {
         let mut options = Options::new()?;
         self.fill(&mut options, false)?;
         Ok(options)
+    }
+
+    /// As `for_roster()`, with an event for each renewal, which `Term::time_left()` follows. Also returns whether the program wants these events
+    /// itself: by these settings, or else by `of_service`.
+    pub(crate) fn for_election(&self, of_service: bool) -> Result<(Options, bool), Error> {
+        let mut options = Options::new()?;
+        options.set(EXTENDED_EVENTS, if of_service { c"yes" } else { c"no" })?;
+        self.fill(&mut options, false)?;
+        let publishes_renewals = options.get(EXTENDED_EVENTS) == "yes";
+        options.set(EXTENDED_EVENTS, c"yes")?;
+        Ok((options, publishes_renewals))
     }
 
     fn fill(&self, options: &mut Options, with_environment: bool) -> Result<(), Error> {
