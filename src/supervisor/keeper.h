@@ -1,5 +1,5 @@
 /* The state of the keeper, shared by its files: keeper.c detects events, keeper_orders.c carries out the orders that keeper_states.c
- * gives, and keeper_starting.c decides whether a signal is withheld.
+ * gives, keeper_starting.c decides whether a signal is withheld, and keeper_background.c how long a job's background processes finish.
  *
  * Other files use only keeper_main() of shared.h. */
 #ifndef LEASEHOLD_SUPERVISOR_KEEPER_H
@@ -36,6 +36,9 @@
 /* So long after the end of all other processes, a filter gets its signal. If CMD has ended by itself, the failover waits for that. */
 #define KEEPER_FILTER_NS (4 * NS_PER_S)
 #define KEEPER_FILTER_AFTER_CRASH_NS (100 * NS_PER_MS)
+
+/* The longest time to finish that --once-every gives a job's background processes. */
+#define KEEPER_BACKGROUND_MAX_NS (600 * NS_PER_S)
 
 /* A process that the keeper has forked. It counts until all its descendants are gone, too. */
 struct keeper_child {
@@ -78,6 +81,7 @@ struct keeper_term {
     bool withholds_signal;         /* the stop signal is due, but would only kill a CMD that is starting */
     int64_t signalled_at;          /* when CMD got the stop signal; 0: not yet */
     int64_t ended_at;              /* when CMD has ended, if it has left processes behind */
+    int64_t finishes_until;        /* with leftovers.job_finishes: when the job's background processes get the stop signal */
     int64_t input_ended_at;        /* since when only filters are left; 0: not yet */
     int wait_status;               /* of CMD, as from waitpid(2) */
     enum supervisor_outcome outcome;
@@ -182,6 +186,15 @@ bool keeper_signal_cuts_start(const struct keeper *k, int signal, int64_t now);
 
 /* Sends the stop signal that was withheld, and begins another grace period. */
 void keeper_end_withholding(struct keeper *k, int64_t now);
+
+/* While a job's background processes finish, sets finishes_until and the grace period after it. Neither ever moves later. */
+void keeper_background_on_event(struct keeper *k, enum keeper_event event, int64_t now);
+
+/* Shortens that time if only daemons are left. No event shows that a process has become one, so call this in each turn of the loop. */
+void keeper_background_look(struct keeper *k);
+
+/* Call this at finishes_until. Asks the background processes to stop, and logs that. */
+void keeper_background_cut(struct keeper *k, int64_t now);
 
 /* Logs the result of a signal for the leftovers. */
 void keeper_report_leftovers(struct keeper *k, bool has_reached);

@@ -65,9 +65,36 @@ static bool belongs_to_stopping_daemon(const struct leftovers *l, const struct t
     return false;
 }
 
+static bool is_in_our_session(const struct tree_process *p)
+{
+    return getsid(p->pid) == getsid(0);
+}
+
+static void find_background(void *found, const struct tree_process *p)
+{
+    if (p->alive && is_in_our_session(p))
+        *(bool *)found = true;
+}
+
+static bool group_lives(const struct leftovers *l)
+{
+    return kill(-l->group, 0) == 0 || errno != ESRCH;
+}
+
+bool leftovers_has_background(const struct leftovers *l)
+{
+    bool found = group_lives(l); /* /proc may hide its members */
+    if (!found)
+        tree_visit(l->proc_fd, getpid(), find_background, &found);
+    return found;
+}
+
 static void signal_if_due(void *leftovers, const struct tree_process *p)
 {
     struct leftovers *l = leftovers;
+    if (l->job_finishes && is_in_our_session(p))
+        return;
+
     bool is_spared = (l->spares_group && p->group == l->group) || belongs_to_stopping_daemon(l, p);
     is_spared = (is_spared || l->only_waiting) && !waiting_has_held(&l->waiting, p); /* a new process may be the command that saves */
     if (!p->alive || is_spared || was_reached(l, p))
@@ -90,10 +117,9 @@ static bool signal_all_due(struct leftovers *l)
 
 bool leftovers_signal(struct leftovers *l, bool job_has_exited)
 {
-    bool group_lives = kill(-l->group, 0) == 0 || errno != ESRCH;
     l->waiting.filters_wait = true;
-    l->job_finishes = job_has_exited && group_lives;
-    l->spares_group = l->job_finishes || (l->group_has_signal && group_lives);
+    l->job_finishes = job_has_exited && leftovers_has_background(l);
+    l->spares_group = l->job_finishes || (l->group_has_signal && group_lives(l));
     l->all_ignore = l->signal != SIGTERM;
     if (l->all_ignore && tree_visit(l->proc_fd, getpid(), judge, l) < 0)
         l->all_ignore = false;

@@ -58,6 +58,7 @@ struct supervisor_options {
     bool group;                 /* --signal-group: send stop_signal and forwarded signals to CMD's whole process group */
     bool in_application;        /* --in-application: signals to the reaper are meant for CMD as PID 1 of its container */
     bool once;                  /* --once: end with SUPERVISOR_EXIT_LOST after the first loss of leadership */
+    int64_t interval_ns;        /* with `once`: the next run of the job is due so long after supervisor_run() has begun; 0: none is */
     bool allow_new_privs;       /* --allow-new-privs: CMD may gain privileges by exec; we may then lack the right to kill it */
     bool use_cgroup;            /* put CMD into its own cgroup v2 leaf if possible, so that the whole tree can be killed at once */
     int64_t stop_timeout_ns;    /* --stop-timeout: time to stop after a loss, and for processes left by CMD; at most until kill_at */

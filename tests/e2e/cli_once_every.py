@@ -123,6 +123,21 @@ class OnceEvery(Workers):
         self.assertEqual(((self.folder / "filtered").read_text(), self.runs()), ("1\n2\n3\n", ["a"]))
         self.assertEqual(self.last_run(), ["a", "succeeded", 0, False])
 
+    def test_a_check_does_not_cut_the_filter(self) -> None:
+        """The check fails as soon as the job has exited."""
+        job = f"cd {self.folder}; touch works; (until test -e gate; do sleep 0.05; done; touch filtered) & until test -e exit; do sleep 0.05; done"
+        check = f"cd {self.folder}; test ! -e gone"
+        process = self.machine("a", "--check", check, "--check-interval=100ms", "--check-failures=1", "--drain-timeout=100ms",
+                               "--stop-timeout=100ms", job=job)
+        wait_for((self.folder / "works").exists, "the job")
+        (self.folder / "exit").touch()
+        wait_for(lambda: self.last_run()[1] == "succeeded", "the result")
+        (self.folder / "gone").touch()
+        self.renewals(3)
+        (self.folder / "gate").touch()
+        process.communicate(timeout=60)
+        self.assertTrue((self.folder / "filtered").exists(), "the filter was cut")
+
     def test_a_crash_while_the_filter_finishes_does_not_repeat_the_job(self) -> None:
         kill_at_one_blow(self.finishing("--rerun").pid)
         self.ends(self.machine("b", "--rerun"), 0)

@@ -49,7 +49,7 @@ RUN = f"{sys.executable} -S program.py"
 AFTER_READY = "until [ -e ready ]; do sleep 0.01; done"
 AFTER_SIGNAL = "until [ -e got ]; do sleep 0.01; done"
 QUIT, WINCH = (f"stop-signal={int(number)}" for number in (signal.SIGQUIT, signal.SIGWINCH))
-LEFT_BEHIND = "a daemon must stay in the foreground"
+CUT = "stopping the job's background processes"
 
 
 @contextlib.contextmanager
@@ -342,7 +342,7 @@ def test_the_filter_of_a_job_finishes(status):
     with script(f"(: >ready; until [ -e go ]; do sleep 0.01; done; echo saved) & exit {status}", "once") as run:
         run.hears("exited")
         run.send("handover")
-        run.move_to(run.now + STOP_TIMEOUT - 1)
+        run.move_to(run.now + DRAIN_TIMEOUT - 1)
         run.settle()
         (run.folder / "go").touch()
         run.hears("ended")
@@ -351,33 +351,110 @@ def test_the_filter_of_a_job_finishes(status):
         assert run.log() == "saved\n", f"the filter was cut, or cron sends a mail: {run.log()!r}"
 
 
-def test_the_group_of_a_job_gets_the_stop_signal_late_and_then_has_its_time_to_stop():
-    with script(f"{RUN} & {AFTER_READY}", "once") as run:
+@pytest.mark.parametrize("status", [0, 3])
+def test_the_cut_of_a_filter_is_logged_and_the_status_stays(status):
+    with script(f": | (: >ready; exec sleep 600) & {AFTER_READY}; exit {status}", "once") as run:
         run.hears("exited")
-        end = run.now + 2 * STOP_TIMEOUT
-        assert_signal_comes_at(run, run.now + STOP_TIMEOUT)
-        run.wait("the warning", lambda: LEFT_BEHIND in run.log())
-        run.move_to(end - 1)
+        run.move_to(run.now + DRAIN_TIMEOUT)
         run.settle()
-        assert "ended" not in run.heard(), "the group was killed early"
-        run.move_to(end)
+        run.move_to(run.now + STOP_TIMEOUT)
         run.hears("ended")
+        run.send("done")
+        assert run.wait("the end of the run", lambda: run.process.poll() is not None) and run.process.returncode == status, run.log()
+        assert run.log().count(f"{CUT} 25 s after its exit") == 1, f"the cut must be logged once: {run.log()!r}"
 
 
-def test_the_group_of_a_job_does_not_outlast_the_lease():
-    with script(f"{RUN} & {AFTER_READY}", "once", lease=3 * S) as run:
+def assert_stop_begins_at(run, at):
+    assert_signal_comes_at(run, at)
+    run.wait("the warning", lambda: CUT in run.log())
+    run.move_to(at + STOP_TIMEOUT - 1)
+    run.settle()
+    assert "ended" not in run.heard(), "the background process was killed early"
+    run.move_to(at + STOP_TIMEOUT)
+    run.hears("ended")
+
+
+@pytest.mark.parametrize(("interval_s", "job_s", "wanted_s"), [
+    pytest.param(0, 100, DRAIN_TIMEOUT // S, id="once"),
+    pytest.param(300, 100, 100, id="half_the_rest"),
+    pytest.param(300, 340, 130, id="after_a_skipped_run"),
+    pytest.param(300, 298, STOP_TIMEOUT // S, id="at_least_the_stop_timeout"),
+    pytest.param(1200, 0, 600, id="at_the_limit"),
+    pytest.param(1202, 0, 600, id="above_the_limit"),
+])
+def test_the_time_to_finish(interval_s, job_s, wanted_s):
+    with script(f"{RUN} & until [ -e exit ]; do sleep 0.01; done", "once", f"interval={interval_s * S}") as run:
+        run.move_to(run.now + job_s * S)
+        (run.folder / "exit").touch()
         run.hears("exited")
-        end = run.now + 3 * S - 150 * MS
-        assert_signal_comes_at(run, (run.now + end) // 2)
+        assert_stop_begins_at(run, run.now + wanted_s * S)
+
+
+@contextlib.contextmanager
+def finishing(text=f"{RUN} & {AFTER_READY}"):
+    """A daily job that has just exited."""
+    with script(text, "once", f"interval={86400 * S}") as run:
+        run.hears("exited")
+        yield run
+
+
+def test_a_process_in_another_group_finishes_too():
+    with finishing(f"timeout 600 sh -c '{RUN} & {AFTER_READY}'; :") as run:
+        assert_stop_begins_at(run, run.now + 600 * S)
+
+
+def test_a_handover_leaves_the_drain_timeout_to_finish():
+    with finishing() as run:
+        run.move_to(run.now + 60 * S)
+        run.send("handover")
+        run.settle()
+        assert_stop_begins_at(run, run.now + DRAIN_TIMEOUT)
+
+
+def test_term_leaves_the_stop_timeout_to_finish():
+    with finishing() as run:
+        run.signal_run(signal.SIGTERM)
+        assert_stop_begins_at(run, run.now + STOP_TIMEOUT)
+
+
+def test_term_ends_a_long_wait_at_once():
+    with finishing() as run:
+        run.move_to(run.now + 60 * S)
+        run.signal_run(signal.SIGTERM)
+        run.wait("the signal", lambda: signals(run))
+        run.move_to(run.now + STOP_TIMEOUT - 1)
+        run.settle()
+        assert_saves(run, "TERM", "ended")
+
+
+def test_a_background_process_does_not_outlast_the_lease():
+    with finishing() as run:
+        stop_at = run.now + 60 * S
+        end = stop_at + 4 * S - 150 * MS
+        run.send("deadline", stop_at + 4 * S, stop_at)
+        run.settle()
+        run.move_to(stop_at)
+        run.settle()
+        assert_signal_comes_at(run, (stop_at + end) // 2)
         run.move_to(end)
         run.hears("ended")
+
+
+def test_a_daemon_gets_none_of_the_time_to_finish():
+    with finishing(f"{RUN} daemon & {AFTER_READY}; until [ -e finish ]; do sleep 0.01; done &") as run:
+        (run.folder / "finish").touch()
+        run.wait("the daemon alone", lambda: len(tree_of(run.family["keeper"])) == 2)
+        run.settle()
+        run.move_to(run.now + 2 * STOP_TIMEOUT)
+        run.hears("ended")
+        assert CUT not in run.log(), "no background process was cut"
 
 
 def test_the_daemon_of_a_job_gets_one_signal_while_the_group_finishes():
     with script(f"{RUN} daemon & {AFTER_READY}; sleep 600 &", "once") as run:
         run.hears("exited")
         run.wait("the signal", lambda: signals(run))
-        run.move_to(run.now + STOP_TIMEOUT)
+        run.move_to(run.now + DRAIN_TIMEOUT)
         run.settle()
         assert_saves(run, "TERM", "ended")
 

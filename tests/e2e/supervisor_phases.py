@@ -88,6 +88,10 @@ def after_cmd(run, kill_at):
 def after_the_late_signal(run, kill_at):
     after_cmd(run, kill_at)
     helper = int((run.folder / "helper").read_text())
+    run.send("deadline", kill_at, kill_at - 2 * S)
+    run.settle()
+    run.move_to(kill_at - 2 * S)
+    run.settle()
     assert is_alive(helper), "the signal has come early"
     run.move_to(kill_at - S)
     run.wait("the late signal", lambda: not is_alive(helper))

@@ -6,7 +6,7 @@
  * The elector passes each packet "KIND TERM KILL_AT STOP_AT LATEST_START" on to the keeper, and each answer back.
  *
  * Options of the supervisor: warm, pause, once, signal-group, cgroup, stop-signal=N, run-as=USER, cleanup=SCRIPT, hook=SCRIPT,
- *   start-limit=NS
+ *   start-limit=NS, interval=NS
  * Defences that are taken away: no-timer, no-watchdog, no-death-signal, no-tether, no-child-kill, no-group-kill, no-lists, no-scan,
  *   no-release-timeout
  * Faults:
@@ -340,6 +340,8 @@ static struct supervisor_options options_for(char **command, const char *path)
         options.stop_signal = (int)strtol(word("stop-signal="), NULL, 10);
     if (word("run-as=") && user_find(word("run-as="), &user, (char[MESSAGE_MAX]){ 0 }) == 0)
         options.as = &user;
+    if (word("interval="))
+        options.interval_ns = strtoll(word("interval="), NULL, 10);
     if (word("start-limit="))
         options.start_limit_ns = strtoll(word("start-limit="), NULL, 10);
     if (word("hook=")) {

@@ -232,6 +232,8 @@ static bool read_once_every(struct run_config *c, const struct arguments *a, cha
     c->election.long_lease_max_ns = c->options->traits.long_lease_max_ns = once_every_long_lease_max_ns(&c->once_every);
     c->supervisor.once = true;
     c->supervisor.record_timeout_ns = once_every_record_limit_ns(&c->once_every, c->election.lease_duration_ns);
+    /* A forced run does not know the schedule. But a scheduled start waits half the interval for it. */
+    c->supervisor.interval_ns = c->once_every.forces ? interval_ns / 2 : interval_ns;
     c->supervisor.cleans_as_leader = c->cleanup != NULL;
     return true;
 }

@@ -547,6 +547,7 @@ struct elector_orders elector_on_message(struct elector *x, const struct supervi
         break;
     case SUPERVISOR_CMD_EXITED: /* the leader renews the lease until the whole process tree has ended */
         x->has_exited = true;
+        x->orders.check = ELECTOR_CHECK_END; /* it would fail without CMD, and cut a job's background processes */
         vitals_end(&x->vitals);
         break;
     default:
