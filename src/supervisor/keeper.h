@@ -40,6 +40,9 @@
 /* The longest time to finish that --once-every gives a job's background processes. */
 #define KEEPER_BACKGROUND_MAX_NS (600 * NS_PER_S)
 
+/* A candidate that has not led after this time counts as a standby even if it has seen no leader, as in an outage. */
+#define KEEPER_FIRST_START_NS (10 * NS_PER_S)
+
 /* A process that the keeper has forked. It counts until all its descendants are gone, too. */
 struct keeper_child {
     pid_t pid;   /* also of its process group; 0: none */
@@ -144,6 +147,9 @@ struct keeper_child *keeper_current_child(struct keeper *k);
 
 /* Looks up the event in the table, changes the state, and carries out the orders. */
 void keeper_step(struct keeper *k, enum keeper_event event);
+
+/* Call this just before the work of a START or TURN begins. Discards what was typed into the terminal of a standby in a container. */
+void keeper_discard_typed_input(const struct keeper *k, const struct supervisor_message *m);
 
 /* Writes the line by which CMD learns that its term begins. Returns false with errno if CMD has closed its end. */
 bool keeper_give_turn(struct keeper *k);

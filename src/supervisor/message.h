@@ -141,6 +141,7 @@ struct supervisor_message {
     uint32_t run_ends;             /* with WORK_STOPPED: 1 if the keeper will start no more work */
     uint32_t reason;               /* enum supervisor_reason, with STOP and MUST_KILL */
     uint32_t runs_hook;            /* with STOP: 1 if the preStop hook runs before the stop signal, within the grace period */
+    uint32_t has_stood_by;         /* with START and TURN: 1 if this candidate has seen other candidates lead in its place */
     struct supervisor_start start; /* with START */
 };
 

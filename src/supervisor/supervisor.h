@@ -57,6 +57,7 @@ struct supervisor_options {
     int image_signal;           /* the STOPSIGNAL of the container's image; 0: not known */
     bool group;                 /* --signal-group: send stop_signal and forwarded signals to CMD's whole process group */
     bool in_application;        /* --in-application: signals to the reaper are meant for CMD as PID 1 of its container */
+    bool in_container;          /* the terminal is one that users attach to, so input that a standby has got there is discarded */
     bool once;                  /* --once: end with SUPERVISOR_EXIT_LOST after the first loss of leadership */
     int64_t interval_ns;        /* with `once`: the next run of the job is due so long after supervisor_run() has begun; 0: none is */
     bool allow_new_privs;       /* --allow-new-privs: CMD may gain privileges by exec; we may then lack the right to kill it */

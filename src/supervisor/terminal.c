@@ -35,6 +35,13 @@ void terminal_take_back(const struct terminal *terminal, pid_t group)
         tcsetpgrp(STDIN_FILENO, terminal->home);
 }
 
+void terminal_discard_input(const struct terminal *terminal, pid_t group)
+{
+    bool is_lent = terminal->ours && group > 0 && tcgetpgrp(STDIN_FILENO) == group;
+    if (is_lent || terminal_is_home(terminal))
+        tcflush(STDIN_FILENO, TCIFLUSH);
+}
+
 bool terminal_has_shell(void)
 {
     pid_t parent = getppid();

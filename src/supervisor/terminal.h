@@ -24,6 +24,9 @@ bool terminal_is_home(const struct terminal *terminal);
 /* Puts the reaper's group into the foreground if `group` is there now, or a group without any process. */
 void terminal_take_back(const struct terminal *terminal, pid_t group);
 
+/* Discards what was typed and not read yet, if the reaper's group or `group` is in the foreground. Otherwise it is meant for the shell. */
+void terminal_discard_input(const struct terminal *terminal, pid_t group);
+
 /* True if a shell can continue us after a stop: our parent is another process of this session. Without a shell we would stay stopped for
  * ever. For the same reason the kernel does not stop such "orphaned" process groups from the keyboard, see setpgid(2) and
  * credentials(7). */

@@ -6,7 +6,7 @@
  * The elector passes each packet "KIND TERM KILL_AT STOP_AT LATEST_START" on to the keeper, and each answer back.
  *
  * Options of the supervisor: warm, pause, once, signal-group, cgroup, stop-signal=N, run-as=USER, cleanup=SCRIPT, hook=SCRIPT,
- *   start-limit=NS, interval=NS
+ *   start-limit=NS, interval=NS, in-container
  * Defences that are taken away: no-timer, no-watchdog, no-death-signal, no-tether, no-child-kill, no-group-kill, no-lists, no-scan,
  *   no-release-timeout
  * Faults:
@@ -330,6 +330,7 @@ static struct supervisor_options options_for(char **command, const char *path)
     options.warm = word("warm");
     options.pause = word("pause");
     options.once = word("once");
+    options.in_container = word("in-container");
     options.group = word("signal-group");
     options.use_cgroup = word("cgroup");
     options.restart_pause_ns = 0;

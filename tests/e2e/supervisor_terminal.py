@@ -1,11 +1,15 @@
 """`run` on a terminal (pty): Ctrl-C reaches CMD, Ctrl-Z stops CMD and P while the lease is kept, fg and bg go on."""
+import fcntl
 import os
 import pathlib
 import pty
 import select
 import signal
 import tempfile
+import termios
 
+import pytest
+from e2e.puppet_world import Puppet, S
 from e2e.supervisor_world import Promise, as_test, until
 from support.process import is_alive, processes, signal_all, stat_of, whole_lines
 
@@ -313,3 +317,22 @@ def tests():
 
 
 test_supervisor = as_test(tests())
+
+
+@pytest.mark.parametrize(("waited", "wanted"), [(10 * S, "old"), (10 * S + 1, "new")])
+def test_input_for_a_candidate_in_a_container_that_sees_no_leader(waited, wanted):
+    def take_terminal():
+        os.setsid()
+        fcntl.ioctl(theirs, termios.TIOCSCTTY, 0)
+        os.dup2(theirs, 0)
+
+    keyboard, theirs = pty.openpty()
+    with Puppet("in-container", worker=("head", "-n1"), before_exec=take_terminal) as run:
+        run.callback(os.close, keyboard)
+        run.callback(os.close, theirs)
+        os.write(keyboard, b"old\n")
+        run.move_to(run.now + waited)
+        run.start()
+        os.write(keyboard, b"new\n")
+        run.hears("ended")
+        assert run.log() == f"{wanted}\n", "the worker has read the wrong line"

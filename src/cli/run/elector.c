@@ -97,6 +97,7 @@ static void choose_work(struct elector *x, const leasehold_event *e)
  * elector waits for that until another renew deadline after the end of the term. */
 static void send_start(struct elector *x)
 {
+    x->start.has_stood_by = x->has_stood_by;
     x->start.kill_at_boot_ns = x->lease_set.kill_at_ns;
     x->start.stop_at_boot_ns = x->lease_set.stop_at_ns;
     x->start.latest_start_boot_ns = x->lease_set.stop_at_ns - x->config->half_deadline_ns;
@@ -430,6 +431,7 @@ struct elector_orders elector_on_event(struct elector *x, const leasehold_event 
         on_term(x, e, LEASE_SET_RESUMED, now_ns);
         break;
     case LEASEHOLD_EVENT_LEADER_CHANGED:
+        x->has_stood_by = x->has_stood_by || elector_others_lead(x);
         if (g == x->base_group && has_lost_base_group(x))
             work_stopped(x);
         break;
