@@ -150,7 +150,21 @@ def test_a_driver_gets_time_to_abort_its_query(cluster, shape, abort_s, is_sent)
 
     sent, aborts = [], []
     first_term(cluster, lambda term: shape(query(term)))
-    assert sent == [True] * (is_sent or shape is left_behind)  # there it begins after the end of the work, and has no limit
+    assert sent == [True] * is_sent
+
+
+@pytest.mark.parametrize("shape", SHAPES)
+def test_a_clean_up_may_wait_longer_for_its_own_task(cluster, shape):
+    async def steps(term):
+        term.group.resign()
+        try:
+            await asyncio.sleep(FOR_EVER_S)
+        finally:
+            saved.append(await asyncio.create_task(asyncio.sleep(30, True)))
+
+    saved = []
+    first_term(cluster, lambda term: shape(steps(term)))
+    assert saved == [True]
 
 
 # ---- an exit ----
