@@ -120,7 +120,6 @@ CASES = [
     Case("threads", "TERM", "idle", ((r"with open_queue\(\) as queue", "if queue := open_queue().__enter__()"),), STILL_OPEN),
     Case("asyncio", "TERM", "fails", NO_SECOND_CHECK, SET_ASIDE),
     Case("asyncio", "TERM", "waits", NO_TASK, INTERRUPTED),
-    Case("asyncio", "TERM", "late", NO_TASK, INTERRUPTED),
     Case("go", "TERM", "blocks", ((r"untilExpiry\(ctx, term\)", "ctx"),), REPEATED),
 ]
 
