@@ -10,10 +10,14 @@
 
 /* ---- the lease ---- */
 
-/* Electors that judge our record by their own lease duration would not wait for a longer one. */
+bool stop_time_peers_limit_lease(const leasehold_options *o)
+{
+    return options_dialect(o)->shared || options_number(o, SETTING_PEER_LEASE) > 0;
+}
+
 static bool is_exempt(const leasehold_options *o)
 {
-    return o->traits.keeps_lease || options_dialect(o)->shared || options_number(o, SETTING_PEER_LEASE) > 0;
+    return o->traits.keeps_lease || stop_time_peers_limit_lease(o);
 }
 
 static int64_t longest_lease_ns(const leasehold_options *o)

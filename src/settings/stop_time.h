@@ -11,6 +11,9 @@
 /* A drain timeout reserves at most this much of the lease. So the lease ends before Kubernetes replaces the Pod of a lost node. */
 enum { STOP_TIME_RESERVE_MAX_S = 280 };
 
+/* True if other electors may judge our record by their own lease duration, and would not wait for a longer one. */
+bool stop_time_peers_limit_lease(const leasehold_options *o);
+
 /* `usual` has the valid durations that follow from `o` without stop-timeout. Returns them with the shortest lease that leaves the work its
  * time to stop after a term of the same length. That time is stop-timeout, or else traits.drain_ns. If the lease cannot grow that far,
  * stop-timeout shortens the term, so the result can be invalid. If the lease need not or must not grow, returns `usual`. */

@@ -7,6 +7,7 @@
 #include "cli/daemon/check.h"
 #include "cli/run/vitals.h"
 #include "settings/locks.h"
+#include "settings/stop_time.h"
 #include "supervisor/signals.h"
 
 enum { ONCE_EVERY_MIN_S = 2, SKIPPED_STATUS_MAX = 255 };
@@ -14,6 +15,8 @@ enum { ONCE_EVERY_MIN_S = 2, SKIPPED_STATUS_MAX = 255 };
 #define TRIAL_TIMEOUT_NS (600 * NS_PER_S) /* the default of progressDeadlineSeconds */
 /* So long a worker counts as starting, beyond the time that its probes allow. It is the default of progressDeadlineSeconds. */
 #define START_LIMIT_NS (600 * NS_PER_S)
+/* After a crash, each start of a job waits for the whole lease. If its scheduler ends it sooner, as after a minute, no job runs. */
+#define JOB_LEASE_MAX_NS (45 * NS_PER_S)
 #define CLEANUP_TIMEOUT_NS (2 * NS_PER_S)
 #define CLEANUP_TIMEOUT_MIN_NS (100 * NS_PER_MS)
 /* With --on-outage=pause, the work is frozen between stop_at and SUPERVISOR_KILL_LEAD_NS before kill_at. */
@@ -212,6 +215,25 @@ static bool keep_short_lease_for_job(struct run_config *c, const struct argument
     return true;
 }
 
+/* No machine repeats a job without --rerun, so it needs no quick failover, and an outage must not cost its run. The lease only delays the
+ * next run after a crash. A wrong interval is left to read_once_every(). */
+static bool lengthen_lease_for_job(struct run_config *c, const struct arguments *a, char message[FLAGS_MESSAGE_MAX])
+{
+    const struct setting_value *values = c->options->values;
+    bool is_chosen = values[SETTING_LEASE_DURATION].text || values[SETTING_RENEW_DEADLINE].text;
+    if (a->values[FLAG_RERUN] || is_chosen || stop_time_peers_limit_lease(c->options))
+        return true;
+
+    int64_t interval_ns = 0;
+    if (!flags_read_duration(a, FLAG_ONCE_EVERY, &interval_ns, message))
+        return true;
+
+    int64_t lease_ns = time_min(interval_ns / 2 / NS_PER_S * NS_PER_S, JOB_LEASE_MAX_NS);
+    if (lease_ns > election_settings_default().lease_duration_ns && options_set_duration(c->options, SETTING_LEASE_DURATION, lease_ns) < 0)
+        return flags_error(message, "out of memory");
+    return true;
+}
+
 static bool read_once_every(struct run_config *c, const struct arguments *a, char message[FLAGS_MESSAGE_MAX])
 {
     int64_t interval_ns = 0;
@@ -323,7 +345,7 @@ int run_config_read(const struct arguments *a, struct run_config *ret, char mess
 
     if (!read_groups(ret, a, message) || !check_names(ret, message) || !reserve_cleanup(ret, a, message))
         return LEASEHOLD_ERR_OPTION;
-    if (!keep_short_lease_for_job(ret, a, message) || !read_election(ret, message))
+    if (!keep_short_lease_for_job(ret, a, message) || !lengthen_lease_for_job(ret, a, message) || !read_election(ret, message))
         return LEASEHOLD_ERR_SETTINGS;
     ret->half_deadline_ns = ret->election.renew_deadline_ns / 2;
 
