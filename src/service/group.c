@@ -230,7 +230,7 @@ static void report(leasehold_group *g, const struct election_update *u, bool ext
         report_extended(g, u);
     if (u->leader_changed)
         report_leader(g);
-    if (u->warning != ELECTION_WARNING_NONE)
+    if (u->warning != ELECTION_WARNING_NONE && !g->never_leads)
         report_warning(g, u);
     if (u->closed) {
         g->left = true;

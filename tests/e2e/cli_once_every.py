@@ -178,18 +178,24 @@ class OnceEvery(Workers):
         self.assertEqual((skips.communicate(timeout=60)[0], skips.returncode), ("", 0))
         self.assertIsNone(reruns.poll())
         kill_at_one_blow(repeats.pid)
-        self.assertEqual(self.machine("d").wait(60), 0)
+        self.assertIn(self.machine("d").wait(60), (0, 75), "it sees the repetition, or the end of the lease")
         self.assertIn("by a has not recorded its end", reruns.communicate(timeout=60)[0])
         self.assertEqual((reruns.returncode, self.runs()), (0, ["a", "c"]))
         self.assertEqual((self.machine("e", "--rerun").wait(60), self.runs()), (0, ["a", "c"]))
         self.note(hours=-1)
         self.assertEqual((self.machine("f").wait(60), self.runs()), (0, ["a", "c", "f"]))
 
+    @pytest.mark.timed
+    def test_the_retry_of_a_killed_job_fails(self) -> None:
+        kill_at_one_blow(self.gated("a").pid)
+        self.ends(self.machine("b"), 75, "by a has not recorded its end")
+        self.assertEqual(self.runs(), ["a"])
+
     def test_a_run_that_term_interrupts_is_repeated(self) -> None:
         first = self.gated("a")
         first.terminate()
         self.ends(first, 143, "asked to exit")
-        self.ends(self.machine("b"), 0, "by a was interrupted")
+        self.ends(self.machine("b"), 75, "by a was interrupted")
         self.ends(self.machine("c", "--rerun"), 0)
         self.assertEqual(self.runs(), ["a", "c"])
 
@@ -230,7 +236,7 @@ class OnceEvery(Workers):
         for lock in ("--lock=lease", "--lock=configmap"):
             flags = (lock, *LONG_FOR_CONFIGMAP)
             self.ends(self.machine("a", *flags, job="exit 7"), 7)
-            self.ends(self.machine("b", *flags, "--rerun", every="7d"), 0, "by a has failed with status 7")
+            self.ends(self.machine("b", *flags, "--rerun", every="7d"), 7, "by a has failed with status 7")
             self.ends(self.machine("b", *flags, "--skipped-status", "9"), 9, "has failed")
             self.assertEqual(self.last_run(lock), ["a", "failed", 7, False])
             self.assertRegex(self.leasehold("status", lock, "-A", "-o", "wide").stdout, r"LAST-RUN +RESULT\n.* failed\(7\)\n")

@@ -31,8 +31,9 @@ const struct result results_for_check[] = {
 
 const struct result results_statuses[] = {
     { "that of CMD", "run", "CMD has ended by itself, or after Leasehold got TERM or INT" },
+    { "that of CMD", "run", "--once-every has skipped CMD, which has failed in another start of this run" },
     { "that of CMD", "dev wait-turn", "CMD has ended" },
-    { "0", "run", "Leasehold was stopped while CMD did not run, or --once-every has skipped CMD because of another run" },
+    { "0", "run", "Leasehold was stopped while CMD did not run, or --once-every has skipped CMD because of a run that has not failed" },
     { "0", "candidate sidecar watch", "the command was stopped by TERM or INT" },
     { "0", "dev", "without CMD: the server was stopped by TERM or INT" },
     { "0", "status", "GROUP has a leader; without GROUP: the locks were listed" },

@@ -10,12 +10,13 @@
 #include "settings/stop_time.h"
 #include "supervisor/signals.h"
 
-enum { ONCE_EVERY_MIN_S = 2, SKIPPED_STATUS_MAX = 255 };
+enum { ONCE_EVERY_MIN_S = 2 };
 #define HEALTHY_AFTER_NS (5 * NS_PER_S)
 #define TRIAL_TIMEOUT_NS (600 * NS_PER_S) /* the default of progressDeadlineSeconds */
 /* So long a worker counts as starting, beyond the time that its probes allow. It is the default of progressDeadlineSeconds. */
 #define START_LIMIT_NS (600 * NS_PER_S)
-/* After a crash, each start of a job waits for the whole lease. If its scheduler ends it sooner, as after a minute, no job runs. */
+/* After a crash, each start of a job waits for the whole lease. If its scheduler ends it sooner, often after a minute, the job never runs.
+ */
 #define JOB_LEASE_MAX_NS (45 * NS_PER_S)
 #define CLEANUP_TIMEOUT_NS (2 * NS_PER_S)
 #define CLEANUP_TIMEOUT_MIN_NS (100 * NS_PER_MS)
@@ -245,7 +246,8 @@ static bool read_once_every(struct run_config *c, const struct arguments *a, cha
         return flags_error(message, "--once-every '%s' must be at least %d s", a->values[FLAG_ONCE_EVERY], ONCE_EVERY_MIN_S);
 
     const char *status = a->values[FLAG_SKIPPED_STATUS];
-    if (status && strcmp(status, "0") != 0 && !flags_read_number(a, FLAG_SKIPPED_STATUS, SKIPPED_STATUS_MAX, &c->skipped_status, message))
+    c->skipped_status = status ? 0 : SKIPPED_STATUS_UNSET;
+    if (status && strcmp(status, "0") != 0 && !flags_read_number(a, FLAG_SKIPPED_STATUS, EXIT_STATUS_MAX, &c->skipped_status, message))
         return false;
 
     c->once_every.interval_us = interval_ns / NS_PER_US;

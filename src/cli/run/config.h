@@ -13,6 +13,7 @@
 #include "supervisor/supervisor.h"
 
 enum { ONE_OF_MAX = 64, RUN_GROUPS_MAX = SLOTS_MAX };
+enum { SKIPPED_STATUS_UNSET = -1, EXIT_STATUS_MAX = 255 };
 
 /* Indexes into run_flags (flags.c). */
 enum {
@@ -82,7 +83,7 @@ struct run_config {
     char pre_stop_fault[FLAGS_MESSAGE_MAX]; /* why that variable is ignored; "": it is not */
 
     struct once_every once_every; /* without the times of this start; interval_us 0: no --once-every */
-    int skipped_status;
+    int skipped_status;           /* or SKIPPED_STATUS_UNSET */
 
     const char *http, *local_lock, *status_file, *events;
     bool json;

@@ -48,6 +48,13 @@ void job_on_message(struct job *j, leasehold_group *g, const struct supervisor_m
     once_every_job_ended(g, &j->tick, result_of(m), supervisor_exit_code(m->wait_status), m->kind == SUPERVISOR_CMD_EXITED);
 }
 
+/* An edited note can have any status. */
+static int status_of_unsuccessful(const struct once_every_run *run)
+{
+    bool has_status = run->status > 0 && run->status <= EXIT_STATUS_MAX;
+    return run->result == ONCE_EVERY_FAILED && has_status ? run->status : SUPERVISOR_EXIT_LOST;
+}
+
 int job_exit_code(const struct job *j, int skipped_status)
 {
     const struct once_every *t = &j->tick;
@@ -57,5 +64,11 @@ int job_exit_code(const struct job *j, int skipped_status)
         return SUPERVISOR_EXIT_LOST;
 
     bool missed_its_time = t->end == ONCE_EVERY_TIMED_OUT || t->end == ONCE_EVERY_OVERTAKEN || t->end == ONCE_EVERY_IN_FUTURE;
-    return missed_its_time ? SUPERVISOR_EXIT_LOST : skipped_status;
+    if (missed_its_time)
+        return SUPERVISOR_EXIT_LOST;
+    if (skipped_status != SKIPPED_STATUS_UNSET)
+        return skipped_status;
+
+    /* Kubernetes retries the Pod of a failed Job, and takes the status of the retry for that of the job. */
+    return t->end == ONCE_EVERY_UNSUCCESSFUL ? status_of_unsuccessful(&t->reason) : 0;
 }

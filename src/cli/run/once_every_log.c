@@ -84,7 +84,10 @@ static void report_skip(const struct once_every *t)
                 "the annotation leasehold.dev/tick of the lock");
         break;
     case ONCE_EVERY_TIMED_OUT:
-        cli_log("run", "skipped: this candidate could not lead within half of --once-every");
+        if (t->watches)
+            cli_log("run", "skipped: the result of %s is not known after half of --once-every", run);
+        else
+            cli_log("run", "skipped: this candidate could not lead within half of --once-every");
         break;
     default:
         cli_log("run", "skipped: leasehold was asked to exit while it waited for the lock");

@@ -5,6 +5,13 @@
 #include "service/features/run.h"
 #include "service/group.h"
 #include "service/lock.h"
+#include "wire/stopping.h"
+
+/* For a start that watches the run of its tick. */
+struct watched_run {
+    leasehold_group *group;
+    struct timer expiry;
+};
 
 /* The tick is older than the election, so it learns only here who this candidate is. */
 static struct once_every *once_every_of(const leasehold_group *g)
@@ -22,11 +29,51 @@ static void once_every_look(leasehold_group *g, json_t *object, const struct rec
     bool job_runs = election_has_work(&g->election) && t->own.result == ONCE_EVERY_RUNNING;
     if (job_runs) /* after its work has ended, an election reads the lock again */
         return;
+
     struct once_every_note note;
     once_every_note_read(g->lock->dialect, object, g->name, &note);
-    once_every_see(t, &note, record, service_now(g->service).wall_ns / NS_PER_US);
-    if (t->end != ONCE_EVERY_OPEN)
+    bool is_stopping = stopping_read(g->lock->dialect, object, g->name, record) != 0;
+    once_every_see(t, &note, record, is_stopping, service_now(g->service).wall_ns / NS_PER_US);
+
+    if (t->end != ONCE_EVERY_OPEN) {
         group_step(g, &(struct election_event){ .kind = ELECTION_CLOSE });
+    } else if (t->watches && !g->never_leads) {
+        g->never_leads = true;
+        group_step(g, &(struct election_event){ .kind = ELECTION_RESIGN, .hold_off_ns = LEASEHOLD_NEVER });
+    }
+}
+
+/* A silent watch proves nothing: this machine may be the one that is cut off. */
+static void read_again(struct timer *timer)
+{
+    const struct watched_run *own = HEAP_OWNER(timer, struct watched_run, expiry);
+    group_step(own->group, &(struct election_event){ .kind = ELECTION_WATCHED_GONE });
+}
+
+/* The watched run may survive an outage for most of its lease, so no shorter silence counts as its end. */
+static void await_expiry(leasehold_group *g, const json_t *object)
+{
+    struct once_every *t = g->service->tick;
+    struct watched_run *own = g->states[FEATURE_ONCE_EVERY];
+    int64_t expires_ns = election_expires_at(&g->election).boot_ns;
+    (void)object;
+    if (!t->watches || t->end != ONCE_EVERY_OPEN)
+        return;
+
+    if (service_now(g->service).boot_ns >= expires_ns) {
+        once_every_expire(t);
+        group_step(g, &(struct election_event){ .kind = ELECTION_CLOSE });
+        return;
+    }
+    own->group = g;
+    own->expiry.fn = read_again;
+    timers_set(&g->service->timers, &own->expiry, expires_ns);
+}
+
+static void cancel_timer(leasehold_group *g)
+{
+    struct watched_run *own = g->states[FEATURE_ONCE_EVERY];
+    timers_set(&g->service->timers, &own->expiry, LEASEHOLD_NEVER);
 }
 
 static int once_every_put(const leasehold_group *g, json_t *object, const struct election_write *write)
@@ -65,7 +112,10 @@ static bool is_used(const leasehold_group *g, const leasehold_options *o)
 }
 
 const struct feature once_every_feature = {
+    .size = sizeof(struct watched_run),
     .is_used = is_used,
     .on_record = once_every_look,
+    .after_record = await_expiry,
     .before_write = once_every_put,
+    .close = cancel_timer,
 };

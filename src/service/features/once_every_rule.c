@@ -70,7 +70,7 @@ static enum once_every_end decide(const struct once_every *t, const struct once_
     return is_alive && !follows_forced_run ? ONCE_EVERY_BUSY : ONCE_EVERY_OPEN;
 }
 
-void once_every_see(struct once_every *t, const struct once_every_note *note, const struct record *record, int64_t now_us)
+void once_every_see(struct once_every *t, const struct once_every_note *note, const struct record *record, bool is_stopping, int64_t now_us)
 {
     const struct once_every_run *last = part_of(t, note);
     if (last->nonce == t->own.nonce) { /* a write of ours was applied, perhaps without an answer */
@@ -85,10 +85,27 @@ void once_every_see(struct once_every *t, const struct once_every_note *note, co
     bool is_alive = another_holds && t->renew_us && record->renew_us != t->renew_us;
     if (another_holds)
         t->renew_us = record->renew_us;
+
+    /* The Pod of an evicted job still renews the lock while Kubernetes starts the retry. */
+    struct once_every_run present = with_present_result(last, record);
+    bool runs_this_tick = is_of_this_tick(t, &present) && present.result == ONCE_EVERY_RUNNING;
+    bool is_in_doubt = runs_this_tick && (!is_alive || is_stopping);
+    if (is_in_doubt) {
+        t->watches = !t->reruns;
+        t->reason = present;
+        return;
+    }
+
     t->end = decide(t, note, record, is_alive, now_us);
-    t->reason = t->end == ONCE_EVERY_BUSY ? once_every_last_run(note, record) : with_present_result(last, record);
+    t->reason = t->end == ONCE_EVERY_BUSY ? once_every_last_run(note, record) : present;
     if (t->end == ONCE_EVERY_BUSY && holds(&t->reason, record)) /* its job may have ended, and left processes behind */
         t->reason.result = ONCE_EVERY_RUNNING;
+}
+
+void once_every_expire(struct once_every *t)
+{
+    t->end = ONCE_EVERY_UNSUCCESSFUL;
+    t->reason.result = ONCE_EVERY_LOST;
 }
 
 void once_every_wake(struct once_every *t, int64_t acquired_by_ns)

@@ -5,6 +5,10 @@
  * the lock records the start of the run, and the write that releases it records the result. Without --rerun, a job runs at most once for
  * each tick, even after a failure.
  *
+ * A start that is skipped reports how the run of its tick has ended, since it may be the retry of that run. A run that was killed is still
+ * noted as running, and so is one that is being stopped. So a start beside a running job *watches* it: it never campaigns, and waits for a
+ * renewal by a leader that is not stopping, for a result, or for the end of the lease.
+ *
  * Here: all decisions of one start, without I/O or clocks. Not here: the service (once_every.c), and the job (cli/run/once_every.h). */
 #ifndef LEASEHOLD_SERVICE_FEATURES_ONCE_EVERY_RULE_H
 #define LEASEHOLD_SERVICE_FEATURES_ONCE_EVERY_RULE_H
@@ -40,6 +44,7 @@ struct once_every {
     struct once_every_run reason;   /* the run that `end` is about */
     struct once_every_run replaced; /* with `acquired`: the run before ours */
     bool acquired, recorded;        /* the lock has shown our run; and its end */
+    bool watches;                   /* it will not run the job, but does not know yet what to report */
     bool is_late;                   /* half the interval is over */
     int64_t renew_us;               /* of the holder, when we last saw the lock held; 0: not yet */
     struct once_every_note note;    /* what our writes contain */
@@ -51,8 +56,13 @@ struct once_every_run once_every_last_run(const struct once_every_note *note, co
 /* True if the job has come to its end, so that --rerun must not repeat it. */
 bool once_every_is_complete(enum once_every_result result);
 
-/* Call this with each version of the lock that is received while the job does not run here. `now_us` is the wall clock. May set t->end. */
-void once_every_see(struct once_every *t, const struct once_every_note *note, const struct record *record, int64_t now_us);
+/* Call this with each version of the lock that is received while the job does not run here. `is_stopping`: the holder notes that its work
+ * is stopping. `now_us` is the wall clock. May set t->end or t->watches. */
+void once_every_see(struct once_every *t, const struct once_every_note *note, const struct record *record, bool is_stopping,
+                    int64_t now_us);
+
+/* Call this if t->watches, and the server shows that the lock has not changed for its whole lease. Sets t->end. */
+void once_every_expire(struct once_every *t);
 
 /* Call this at t->wake_ns. If its holder is dead, the lock will have been acquired by `acquired_by_ns`; 0: the lock is not known. May set
  * t->end. */

@@ -1,5 +1,5 @@
 /* In a planned stop, the leader renews its lease until its work has ended. These renewals carry a note (wire/stopping.h), for `status`,
- * `resign` and `transfer`. No candidate reads it. Each other write removes it, so it also goes if its writer has died. */
+ * `resign`, `transfer` and the skipped starts of a job. Each other write removes it, so it also goes if its writer has died. */
 #include "service/group.h"
 #include "service/lock.h"
 #include "wire/note.h"

@@ -101,7 +101,7 @@ static void test_a_lost_race_ends_the_tick(void **state)
     begin_with(false, lock(10, START_US - HOUR_US, false));
     struct call *put = script_take(w, "PUT", "/leases/g");
     script_answer(w, put, 409, script_status(409, "Conflict", "the object has been modified"));
-    script_answer(w, script_take(w, "GET", "/leases/g"), 200, lock(11, START_US + 5, true));
+    script_answer(w, script_take(w, "GET", "/leases/g"), 200, lock(11, START_US + 5, false));
     assert_int_equal(tick.end, ONCE_EVERY_TAKEN);
     script_advance(w, 60000);
     script_nothing(w);
@@ -153,13 +153,14 @@ static void test_a_run_while_we_were_stopping_counts(void **state)
     end();
 }
 
-/* The holder of this tick may be dead: only with --rerun the candidate waits to find out. */
+/* The holder of this tick may be dead. Only with --rerun the candidate would replace it. */
 static void test_the_holder_may_be_dead(void **state)
 {
     (void)state;
     for (int reruns = 0; reruns < 2; reruns++) {
         begin_with(reruns, lock(10, START_US, true));
-        assert_int_equal(tick.end, reruns ? ONCE_EVERY_OPEN : ONCE_EVERY_TAKEN);
+        assert_int_equal(tick.end, ONCE_EVERY_OPEN);
+        assert_int_equal(election_is_held_back(&g->election), !reruns);
         script_nothing(w);
         end();
     }
@@ -223,9 +224,9 @@ static void test_a_run_without_a_result_is_repeated_only_if_it_was_not_released(
                             .interval_us = HOUR_US,
                             .reruns = true };
 
-    once_every_see(&t, &stored, &held, START_US);
+    once_every_see(&t, &stored, &held, false, START_US);
     assert_int_equal(t.end, ONCE_EVERY_OPEN);
-    once_every_see(&t, &stored, &released, START_US);
+    once_every_see(&t, &stored, &released, false, START_US);
     assert_int_equal(t.end, ONCE_EVERY_TAKEN);
 }
 

@@ -156,6 +156,8 @@ static void skip_job(struct start *s)
              "a silent skip for another tick's run");
     if (t->end == ONCE_EVERY_TAKEN && w.record.kind != RECORD_HELD)
         must(start_of(&t->reason)->t.own.result == ONCE_EVERY_SUCCEEDED, s->tick, "a silent skip after a run without success");
+    if (t->end == ONCE_EVERY_TAKEN && w.record.kind == RECORD_HELD && t->reason.result == ONCE_EVERY_RUNNING)
+        must(start_of(&t->reason)->renewed_at >= s->at, s->tick, "a silent skip beside a run that had died before");
     if (t->end == ONCE_EVERY_UNSUCCESSFUL && w.reruns && !t->is_late)
         must(start_of(&t->reason)->t.own.result == ONCE_EVERY_FAILED, s->tick, "--rerun does not repeat a run that was cut off");
     must(t->end != ONCE_EVERY_IN_FUTURE, s->tick, "a good clock is blamed");
@@ -187,14 +189,17 @@ static void wait_for_lock(struct start *s, bool is_connected)
     if (is_connected && s->seen_version != w.version) {
         s->seen_version = w.version;
         s->free_at = w.now + (w.record.kind == RECORD_HELD ? LEASE : 0);
-        once_every_see(&s->t, &w.note, &w.record, (EPOCH + w.now + w.clock[s->machine]) * US);
+        once_every_see(&s->t, &w.note, &w.record, false, (EPOCH + w.now + w.clock[s->machine]) * US);
     }
+    bool is_free = is_connected && w.now >= s->free_at;
+    if (is_free && s->t.watches && s->t.end == ONCE_EVERY_OPEN)
+        once_every_expire(&s->t);
     if (w.now * NS >= s->t.wake_ns)
         once_every_wake(&s->t, s->seen_version < 0 ? 0 : (s->free_at + DEADLINE) * NS);
 
     if (s->t.end != ONCE_EVERY_OPEN)
         skip_job(s);
-    else if (is_connected && w.now >= s->free_at)
+    else if (is_free)
         begin_job(s);
 }
 

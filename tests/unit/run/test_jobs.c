@@ -1,0 +1,236 @@
+/* A job that has failed never looks successful, as stories in virtual time (stage.h). `a` runs the job, and `b` is a later start of the
+ * same run: another machine, or the retry of a Kubernetes Job. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <string.h>
+
+#include <cmocka.h>
+#include <leasehold/testing.h>
+
+#include "stage.h"
+
+enum { S = 1000, RENEWAL_MS = 2 * S, LEASE_MS = 45 * S, INTERRUPTED = SUPERVISOR_EXIT_LOST };
+
+#define EXPECT(condition) STAGE_EXPECT(&stage, condition)
+#define JOB "g --once-every 1d"
+
+static struct stage stage;
+static struct copy *const a = &stage.copies[0], *const b = &stage.copies[1];
+static bool has_warned_of_lease;
+
+static void read_line(const char *line)
+{
+    has_warned_of_lease |= strstr(line, "a takeover takes the longer one") != NULL;
+}
+
+static int open_stage(void **state)
+{
+    (void)state;
+    stage = (struct stage){ .on_log = read_line };
+    has_warned_of_lease = false;
+    stage_open(&stage);
+    return 0;
+}
+
+static int close_stage(void **state)
+{
+    (void)state;
+    stage_close(&stage);
+    return 0;
+}
+
+static void pass(int ms)
+{
+    stage_run(&stage, ms);
+}
+
+static void start(struct copy *copy, const char *words)
+{
+    copy_start(&stage, copy, copy == a ? "a" : "b", words);
+    pass(4 * STAGE_STEP_MS);
+}
+
+static void begin_job(const char *words, struct program program)
+{
+    a->program = program;
+    start(a, words);
+    pass(S);
+    EXPECT(fake_keeper_works(&a->keeper));
+}
+
+static void outage(int ms)
+{
+    leasehold_testing_refuse(stage.server, 503);
+    pass(ms);
+    leasehold_testing_refuse(stage.server, 0);
+}
+
+static bool has_exited(const struct copy *copy, int code)
+{
+    return !copy->runs && copy->exit_code == code;
+}
+
+static bool b_has_skipped(int code)
+{
+    return has_exited(b, code) && b->keeper.starts == 0;
+}
+
+static bool b_was_silent(void)
+{
+    return b_has_skipped(0) && b->elector.job.tick.end == ONCE_EVERY_TAKEN;
+}
+
+/* ---- skipped starts ---- */
+
+static void a_skipped_start_has_the_status_of_its_run(void **state)
+{
+    (void)state;
+    begin_job(JOB, (struct program){ .exits = true, .work_ms = 2 * S, .status = 3 });
+    pass(2 * S);
+
+    start(b, JOB);
+    EXPECT(b_has_skipped(3));
+    start(b, JOB " --rerun");
+    EXPECT(b_has_skipped(3));
+    start(b, JOB " --skipped-status 0");
+    EXPECT(b_has_skipped(0));
+    start(b, JOB " --skipped-status 9");
+    EXPECT(b_has_skipped(9));
+}
+
+static void an_edited_status_is_no_success(void **state)
+{
+    (void)state;
+    static const int statuses[][2] = { { -1, INTERRUPTED }, { 0, INTERRUPTED }, { 1, 1 }, { 255, 255 }, { 256, INTERRUPTED } };
+    for (size_t i = 0; i < sizeof statuses / sizeof *statuses; i++) {
+        struct job job = { .tick = { .interval_us = 1, .end = ONCE_EVERY_UNSUCCESSFUL } };
+        job.tick.reason = (struct once_every_run){ .result = ONCE_EVERY_FAILED, .status = statuses[i][0] };
+        assert_int_equal(job_exit_code(&job, SKIPPED_STATUS_UNSET), statuses[i][1]);
+    }
+}
+
+static void a_start_beside_a_running_job_is_silent(void **state)
+{
+    (void)state;
+    begin_job(JOB, (struct program){ .exits = false });
+    start(b, JOB " --lease-duration 15s"); /* a candidate would warn of the longer lease */
+    pass(RENEWAL_MS);
+    EXPECT(b_was_silent() && !has_warned_of_lease);
+}
+
+static void a_start_waits_for_a_job_that_survives_an_outage(void **state)
+{
+    (void)state;
+    begin_job(JOB, (struct program){ .exits = false });
+    start(b, JOB);
+    EXPECT(b->runs);
+    outage(30 * S);
+    pass(10 * S);
+    EXPECT(fake_keeper_works(&a->keeper) && b_was_silent());
+}
+
+static void a_start_that_is_cut_off_does_not_blame_the_job(void **state)
+{
+    (void)state;
+    begin_job(JOB, (struct program){ .exits = true, .work_ms = 10 * S });
+    start(b, JOB);
+    b->is_cut_from_server = true;
+    pass(3 * LEASE_MS);
+    EXPECT(b->runs);
+
+    b->is_cut_from_server = false;
+    pass(LEASE_MS);
+    EXPECT(b_was_silent());
+}
+
+static void the_retry_of_a_killed_job_fails_and_does_not_repeat_it(void **state)
+{
+    (void)state;
+    begin_job(JOB, (struct program){ .exits = false });
+    copy_kill(a);
+    start(b, JOB);
+    pass(LEASE_MS - S);
+    EXPECT(b->runs);
+
+    pass(2 * S);
+    EXPECT(b_has_skipped(INTERRUPTED) && b->elector.job.tick.reason.result == ONCE_EVERY_LOST);
+}
+
+/* An operator frees the lock. */
+static void a_start_that_watches_never_takes_a_free_lock(void **state)
+{
+    (void)state;
+    begin_job(JOB, (struct program){ .exits = false });
+    copy_kill(a);
+    start(b, JOB);
+    stage_patch_lease(&stage, "g", "{\"metadata\":{\"annotations\":null},\"spec\":{\"holderIdentity\":null}}");
+    pass(3 * LEASE_MS);
+    EXPECT(b_has_skipped(INTERRUPTED));
+}
+
+/* Kubernetes starts the retry while the evicted Pod still stops. */
+static void the_retry_of_an_evicted_job_waits_for_its_result(void **state)
+{
+    (void)state;
+    begin_job(JOB, (struct program){ .stop_ms = 20 * S });
+    copy_terminate(a);
+    pass(10 * S);
+    start(b, JOB);
+    pass(9 * S);
+    EXPECT(b->runs);
+
+    pass(2 * S);
+    EXPECT(b_has_skipped(INTERRUPTED) && b->elector.job.tick.reason.result == ONCE_EVERY_INTERRUPTED);
+}
+
+static void an_evicted_job_that_finishes_its_work_has_succeeded(void **state)
+{
+    (void)state;
+    begin_job(JOB, (struct program){ .exits = true, .work_ms = 15 * S, .stop_ms = 20 * S });
+    copy_terminate(a);
+    start(b, JOB);
+    pass(15 * S);
+    EXPECT(has_exited(a, 0) && b_was_silent());
+}
+
+static void a_start_does_not_wait_for_ever_for_a_job_that_stops(void **state)
+{
+    (void)state;
+    begin_job("g --once-every 20s --drain-timeout 10m", (struct program){ .stop_ms = 300 * S });
+    copy_terminate(a);
+    start(b, "g --once-every 20s");
+    pass(40 * S);
+    EXPECT(b_has_skipped(INTERRUPTED));
+}
+
+/* ---- outages ---- */
+
+static void a_job_survives_an_outage_of_half_a_minute(void **state)
+{
+    (void)state;
+    begin_job(JOB, (struct program){ .exits = true, .work_ms = 60 * S });
+    outage(32 * S);
+    pass(30 * S);
+    EXPECT(has_exited(a, 0) && a->keeper.signals == 0);
+}
+
+#define STORY(name) cmocka_unit_test_setup_teardown(name, open_stage, close_stage)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        STORY(a_skipped_start_has_the_status_of_its_run),
+        cmocka_unit_test(an_edited_status_is_no_success),
+        STORY(a_start_beside_a_running_job_is_silent),
+        STORY(a_start_waits_for_a_job_that_survives_an_outage),
+        STORY(a_start_that_is_cut_off_does_not_blame_the_job),
+        STORY(the_retry_of_a_killed_job_fails_and_does_not_repeat_it),
+        STORY(a_start_that_watches_never_takes_a_free_lock),
+        STORY(the_retry_of_an_evicted_job_waits_for_its_result),
+        STORY(an_evicted_job_that_finishes_its_work_has_succeeded),
+        STORY(a_start_does_not_wait_for_ever_for_a_job_that_stops),
+        STORY(a_job_survives_an_outage_of_half_a_minute),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
