@@ -78,6 +78,7 @@ struct keeper_term {
 
     /* The end. */
     bool lost;                     /* the work ends because the lease was lost */
+    bool is_cut_off;               /* that loss has stopped a job before its end, see keeper_note_cut() */
     enum supervisor_reason reason; /* from the elector's newest STOP or MUST_KILL */
     int64_t hook_until;            /* in state HOOKING: when CMD gets the stop signal at the latest */
     int64_t grace_ns;              /* of a planned stop: the drain timeout, or the time of a probe that has failed */
@@ -201,6 +202,10 @@ void keeper_background_look(struct keeper *k);
 
 /* Call this at finishes_until. Asks the background processes to stop, and logs that. */
 void keeper_background_cut(struct keeper *k, int64_t now);
+
+/* Call this before the work gets a stop signal or is killed. If the lease is lost, a job then counts as cut off whatever its status: many
+ * programs exit with 0 at the signal, and a filter's status is not known. */
+void keeper_note_cut(struct keeper *k);
 
 /* Logs the result of a signal for the leftovers. */
 void keeper_report_leftovers(struct keeper *k, bool has_reached);

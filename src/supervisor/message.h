@@ -139,6 +139,7 @@ struct supervisor_message {
     int64_t latest_start_boot_ns;  /* no exec after this time: less than half of the renew deadline would be left; 0: no such limit */
     int64_t grace_ns;              /* with STOP: the grace period; 0: the option for this kind of stop */
     uint32_t run_ends;             /* with WORK_STOPPED: 1 if the keeper will start no more work */
+    uint32_t is_unfinished;        /* 1 if status 0 is no success of a job: with CMD_EXITED not yet, with WORK_STOPPED for good */
     uint32_t reason;               /* enum supervisor_reason, with STOP and MUST_KILL */
     uint32_t runs_hook;            /* with STOP: 1 if the preStop hook runs before the stop signal, within the grace period */
     uint32_t has_stood_by;         /* with START and TURN: 1 if this candidate has seen other candidates lead in its place */

@@ -7,7 +7,7 @@ import signal
 import subprocess
 
 import pytest
-from e2e.cli_world import LEASEHOLD, LONG_FOR_CONFIGMAP, RARE_RENEWALS, Workers
+from e2e.cli_world import LEASEHOLD, LONG_FOR_CONFIGMAP, Workers
 from support.process import kill_at_one_blow, wait_for
 
 
@@ -106,42 +106,56 @@ class OnceEvery(Workers):
             self.note(hours=-1)
 
     def finishing(self, *flags: str) -> subprocess.Popen[str]:
-        """A job that has exited. Its filter ends when the file `gate` exists. No renewal is due during the test."""
-        self.times = [*RARE_RENEWALS, "--stop-timeout", "2m"]
+        """A job that has exited. Its filter ends when the file `gate` exists."""
         job = "bash -c 'seq 3 > >(until test -e gate; do sleep 0.05; done; cat >filtered)'"
-        process = self.machine("a", *flags, job=f"cd {self.folder}; {job}")
-        wait_for(self.runs, "the job")
-        wait_for(lambda: self.last_run()[1] == "succeeded", "the result", timeout_s=30)
-        self.assertEqual(self.lease("nightly")["spec"]["holderIdentity"], "a", "the lease must cover the filter")
+        process = self.machine("a", "-v", *flags, job=f"cd {self.folder}; {job}")
+        assert process.stdout
+        next(line for line in process.stdout if "exited with status 0" in line)
         return process
 
-    def test_a_job_is_recorded_while_its_filter_finishes(self) -> None:
-        process = self.finishing("--rerun")
-        self.ends(self.machine("b", "--rerun"), 0)
+    def test_a_job_has_succeeded_only_when_its_filter_has_finished(self) -> None:
+        process = self.finishing()
+        self.renewals(2)
+        self.assertEqual(self.last_run()[:2], ["a", "running"])
+        self.ends(self.machine("b"), 0)
         (self.folder / "gate").touch()
-        self.ends(process, 0)
-        self.assertEqual(((self.folder / "filtered").read_text(), self.runs()), ("1\n2\n3\n", ["a"]))
+        process.communicate(timeout=60)
+        self.assertEqual((process.returncode, (self.folder / "filtered").read_text(), self.runs()), (0, "1\n2\n3\n", ["a"]))
         self.assertEqual(self.last_run(), ["a", "succeeded", 0, False])
 
     def test_a_check_does_not_cut_the_filter(self) -> None:
         """The check fails as soon as the job has exited."""
         job = f"cd {self.folder}; touch works; (until test -e gate; do sleep 0.05; done; touch filtered) & until test -e exit; do sleep 0.05; done"
         check = f"cd {self.folder}; test ! -e gone"
-        process = self.machine("a", "--check", check, "--check-interval=100ms", "--check-failures=1", "--drain-timeout=100ms",
+        process = self.machine("a", "-v", "--check", check, "--check-interval=100ms", "--check-failures=1", "--drain-timeout=100ms",
                                "--stop-timeout=100ms", job=job)
         wait_for((self.folder / "works").exists, "the job")
         (self.folder / "exit").touch()
-        wait_for(lambda: self.last_run()[1] == "succeeded", "the result")
+        assert process.stdout
+        next(line for line in process.stdout if "exited with status 0" in line)
+        self.renewals(1)
         (self.folder / "gone").touch()
         self.renewals(3)
         (self.folder / "gate").touch()
         process.communicate(timeout=60)
         self.assertTrue((self.folder / "filtered").exists(), "the filter was cut")
 
-    def test_a_crash_while_the_filter_finishes_does_not_repeat_the_job(self) -> None:
-        kill_at_one_blow(self.finishing("--rerun").pid)
-        self.ends(self.machine("b", "--rerun"), 0)
-        self.assertEqual((self.runs(), self.last_run()), (["a"], ["a", "succeeded", 0, False]))
+    def is_cut_off(self, process: subprocess.Popen[str]) -> None:
+        """An outage stops it, and --rerun repeats it."""
+        self.fault(action="refuse", code=503)
+        self.ends(process, 75, "counts as interrupted despite its status 0")
+        self.request("DELETE", "/leasehold/faults")
+        self.assertEqual((self.machine("b", "--rerun").wait(60), self.runs()), (0, ["a", "b"]))
+
+    @pytest.mark.timed
+    def test_a_job_that_exits_with_0_when_an_outage_stops_it_is_repeated(self) -> None:
+        process = self.machine("a", "--rerun", job=f"trap 'exit 0' TERM; touch {self.folder}/trap; sleep 600 & wait")
+        wait_for((self.folder / "trap").exists, "the trap")
+        self.is_cut_off(process)
+
+    @pytest.mark.timed
+    def test_a_job_whose_filter_an_outage_cuts_is_repeated(self) -> None:
+        self.is_cut_off(self.finishing("--rerun"))
 
     def test_the_advice_for_a_hanging_job_needs_no_permission(self) -> None:
         """The Role in docs/jobs.md forbids `resign`."""

@@ -440,6 +440,28 @@ def test_a_background_process_does_not_outlast_the_lease():
         run.hears("ended")
 
 
+@pytest.mark.parametrize(("steps", "status"), [
+    pytest.param("loss cut", 75, id="cut"),
+    pytest.param("kill", 75, id="killed"),
+    pytest.param("loss", 0, id="ends_by_itself"),
+    pytest.param("cut kill", 0, id="stray"),
+])
+def test_only_a_cut_after_a_loss_changes_the_status(steps, status):
+    with finishing("(trap '' TERM; : >ready; until [ -e go ]; do sleep 0.01; done) & " + AFTER_READY) as run:
+        for step in steps.split():
+            if step != "cut":
+                run.send(step, run.now + 4 * S)
+            else:
+                run.move_to(run.now + (2 if "loss" in steps else 600) * S)
+                run.wait("the cut", lambda: CUT in run.log())
+            run.settle()
+        (run.folder / "go").touch()
+        run.hears("ended")
+        run.send("done")
+        run.wait("the end of the run", lambda: run.process.poll() is not None)
+        assert run.process.returncode == status, f"status {run.process.returncode}: {run.log()}"
+
+
 def test_a_daemon_gets_none_of_the_time_to_finish():
     with finishing(f"{RUN} daemon & {AFTER_READY}; until [ -e finish ]; do sleep 0.01; done &") as run:
         (run.folder / "finish").touch()

@@ -30,7 +30,7 @@ bool job_gives_up(struct job *j, const leasehold_group *g, int64_t now_ns)
 static enum once_every_result result_of(const struct supervisor_message *m)
 {
     if (m->wait_status == 0 && m->outcome != SUPERVISOR_KILLED)
-        return ONCE_EVERY_SUCCEEDED;
+        return m->is_unfinished ? ONCE_EVERY_INTERRUPTED : ONCE_EVERY_SUCCEEDED;
     /* At a shutdown, TERM can reach the job before it reaches us. */
     bool by_itself = m->kind == SUPERVISOR_CMD_EXITED || m->outcome == SUPERVISOR_ENDED;
     return by_itself && !supervisor_ended_by_term(m->wait_status) ? ONCE_EVERY_FAILED : ONCE_EVERY_INTERRUPTED;
@@ -40,7 +40,10 @@ void job_on_message(struct job *j, leasehold_group *g, const struct supervisor_m
 {
     if (m->kind == SUPERVISOR_WORK_STARTED && j->tick.interval_us)
         j->runs = true;
-    bool has_ended = m->kind == SUPERVISOR_CMD_EXITED || m->kind == SUPERVISOR_WORK_STOPPED;
+
+    /* An outage can still cut the filter, and would then keep us from correcting a recorded success. */
+    bool awaits_filter = m->wait_status == 0 && m->is_unfinished;
+    bool has_ended = (m->kind == SUPERVISOR_CMD_EXITED && !awaits_filter) || m->kind == SUPERVISOR_WORK_STOPPED;
     if (!has_ended || !j->runs)
         return;
 

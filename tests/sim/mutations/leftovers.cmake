@@ -10,4 +10,4 @@ puppet_mutation(shielded_save_gets_term leftovers shields_its_save_gets_no_term[
 puppet_mutation(filter_of_job_is_cut leftovers filter_of_a_job_finishes)
 puppet_mutation(killed_job_has_time_to_finish leftovers the_child_of_a_killed_job)
 puppet_mutation(stray_process_costs_a_run leftovers time_to_finish[half_the_rest])
-cli_mutation(job_is_recorded_late once_every recorded_while_its_filter)
+puppet_mutation(cut_filter_is_a_success leftovers only_a_cut_after_a_loss[cut])

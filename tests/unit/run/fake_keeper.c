@@ -25,6 +25,7 @@ static void send(struct fake_keeper *k, enum supervisor_message_kind kind, uint6
 {
     struct supervisor_message m = { .kind = kind, .term = term, .outcome = outcome, .run_ends = keeper_states_is_last(k->state) };
     m.wait_status = k->executed && outcome < SUPERVISOR_NOT_STARTED_LATE ? k->wait_status : 0;
+    m.is_unfinished = k->is_cut_off || (kind == SUPERVISOR_CMD_EXITED && k->options->once);
     mailbox_put(&k->out, &m);
 }
 
@@ -124,7 +125,7 @@ static void fork_cmd(struct fake_keeper *k, const struct supervisor_message *m)
     k->wait_status = 0;
     k->executed = k->lost = k->has_result = k->has_reported_refusal = k->cleans = false;
     k->had_turn = k->was_frozen = k->is_survivor = k->has_reported_exit = false;
-    k->has_announced = k->has_read_turn = false;
+    k->has_announced = k->has_read_turn = k->is_cut_off = false;
     k->process = (struct fake_process){
         .exists = true, .is_alive = true, .exec_ns = after_ms(k, k->program->exec_ms), .exit_ns = INT64_MAX, .end_ns = INT64_MAX
     };
@@ -209,6 +210,8 @@ static unsigned step(struct fake_keeper *k, enum keeper_event event)
     k->outcome = keeper_states_outcome(k->outcome, cell.outcome);
     k->ending = keeper_ending(k->ending, cell.ending);
 
+    if ((cell.orders & (KEEPER_SIGNAL_CMD | KEEPER_SWEEP)) && k->options->once && !k->cleans)
+        k->is_cut_off = k->is_cut_off || k->lost || k->process.is_frozen;
     if (cell.orders & KEEPER_SIGNAL_CMD) {
         k->signals++;
         check_reach(k);
@@ -505,6 +508,8 @@ int fake_keeper_exit_code(const struct fake_keeper *k)
 {
     switch (k->ending) {
     case KEEPER_ENDING_CMD:
+        if (k->has_result && k->is_cut_off && k->wait_status == 0)
+            return SUPERVISOR_EXIT_LOST;
         return k->has_result ? supervisor_exit_code(k->wait_status) : SUPERVISOR_EXIT_STANDBY;
     case KEEPER_ENDING_ONCE:
         return SUPERVISOR_EXIT_LOST;

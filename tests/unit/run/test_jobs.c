@@ -215,6 +215,40 @@ static void a_job_survives_an_outage_of_half_a_minute(void **state)
     EXPECT(has_exited(a, 0) && a->keeper.signals == 0);
 }
 
+/* The server is back while the job stops. */
+static void a_job_that_an_outage_stops_has_not_succeeded(void **state)
+{
+    (void)state;
+    begin_job(JOB " --rerun", (struct program){ .exits = true, .work_ms = 13 * S, .stop_ms = 20 * S });
+    outage(10 * S);
+    EXPECT(a->keeper.signals == 1);
+    pass(15 * S);
+    EXPECT(a->keeper.wait_status == 0 && has_exited(a, INTERRUPTED));
+
+    start(b, JOB " --rerun");
+    pass(20 * S);
+    EXPECT(b->keeper.starts == 1);
+}
+
+static void a_job_whose_filter_an_outage_cuts_has_not_succeeded(void **state)
+{
+    (void)state;
+    begin_job(JOB " --rerun", (struct program){ .exits = true, .work_ms = 9 * S, .descendants_ms = 60 * S });
+    outage(14 * S);
+    pass(15 * S);
+    EXPECT(a->keeper.signals == 0 && has_exited(a, INTERRUPTED) && a->elector.job.tick.own.result == ONCE_EVERY_INTERRUPTED);
+}
+
+static void a_job_whose_filter_ends_in_an_outage_has_succeeded(void **state)
+{
+    (void)state;
+    begin_job(JOB " --rerun", (struct program){ .exits = true, .work_ms = 2 * S, .descendants_ms = 3 * S });
+    outage(20 * S);
+    pass(5 * S);
+    start(b, JOB " --rerun");
+    EXPECT(has_exited(a, 0) && b_was_silent());
+}
+
 #define STORY(name) cmocka_unit_test_setup_teardown(name, open_stage, close_stage)
 
 int main(void)
@@ -231,6 +265,9 @@ int main(void)
         STORY(an_evicted_job_that_finishes_its_work_has_succeeded),
         STORY(a_start_does_not_wait_for_ever_for_a_job_that_stops),
         STORY(a_job_survives_an_outage_of_half_a_minute),
+        STORY(a_job_that_an_outage_stops_has_not_succeeded),
+        STORY(a_job_whose_filter_an_outage_cuts_has_not_succeeded),
+        STORY(a_job_whose_filter_ends_in_an_outage_has_succeeded),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
