@@ -5,23 +5,28 @@ Usage: jobs.py BUILD OLD
 """
 from __future__ import annotations
 
+import concurrent.futures
 import json
+import subprocess
 import sys
 import time
+from collections.abc import Callable
 
 from world import PATIENCE_S, Version, World, versions, world
 
 # isort: split
 from support.process import kill_at_one_blow, wait_for
 
+OUTAGE_S = 18  # longer than the old version's default lease
+
 
 class Job:
-    def __init__(self, w: World, group: str) -> None:
-        self.w, self.group, self.path = w, group, w.folder / group
+    def __init__(self, w: World, group: str, flags: tuple[str, ...] = ("--rerun", "--lease-duration", "8s")) -> None:
+        self.w, self.group, self.path, self.flags = w, group, w.folder / group, flags
         self.path.touch()
 
     def words(self, version: Version, script: str, *flags: str) -> tuple[object, ...]:
-        return (version.leasehold, "run", self.group, "--once-every", "1h", "--rerun", "--lease-duration", "8s", *flags,
+        return (version.leasehold, "run", self.group, "--once-every", "1h", *self.flags, *flags,
                 "--", "sh", "-c", f"echo run >>{self.path}; {script}")
 
     def runs(self) -> int:
@@ -31,6 +36,13 @@ class Job:
         before = self.runs()
         done = self.w.run(*self.words(version, script, *flags))
         assert self.runs() == before + 1, f"{self.group}: {version.name} has not run the job: {done.stderr}"
+
+    def begins(self, version: Version, script: str = "sleep 1000 & wait", *flags: str) -> subprocess.Popen[bytes]:
+        """Returns while the job runs. It exits with 0 at TERM."""
+        began = self.w.folder / f"{self.group}.began"
+        process = self.w.spawn(*self.words(version, f"trap 'exit 0' TERM; touch {began}; {script}", *flags))
+        wait_for(began.exists, "the job")
+        return process
 
     def skips(self, version: Version) -> None:
         before = self.runs()
@@ -59,7 +71,8 @@ def shared_results(w: World, old: Version, new: Version) -> None:
             job.does(first, script)
             job.shows(second, result)
             done = w.run(*job.words(second, "true"))
-            assert (done.returncode, job.runs()) == (0, 2 if result == "interrupted" else 1), f"{job.group}: {done}"
+            status = 1 if result == "failed" and second is new else 0
+            assert (done.returncode, job.runs()) == (status, 2 if result == "interrupted" else 1), f"{job.group}: {done}"
 
 
 def forced(w: World, old: Version, new: Version) -> None:
@@ -81,9 +94,7 @@ def crash(w: World, old: Version, new: Version) -> None:
         job = Job(w, f"crash-{dies.name}")
         job.does(new, "true")
         job.next_tick()
-        began = w.folder / f"{job.group}.began"
-        process = w.spawn(*job.words(dies, f"touch {began}; sleep 1000"))
-        wait_for(began.exists, "the job")
+        process = job.begins(dies)
         job.shows(new, "running")
         kill_at_one_blow(process.pid)
         waiting.append((job, w.spawn(*job.words(repeats, "true"))))
@@ -93,11 +104,57 @@ def crash(w: World, old: Version, new: Version) -> None:
         job.skips(new)
 
 
+def skipped_starts(w: World, old: Version, new: Version) -> None:
+    """Only the new version reports a failure. Neither says a word beside a running job, although their default leases differ."""
+    for first, second in ((old, new), (new, old)):
+        job = Job(w, f"beside-{first.name}", ())
+        job.begins(first)
+        done = w.run(*job.words(second, "true"))
+        said = [line for line in done.stderr.splitlines() if "reachable" not in line]  # on a busy machine, the server may answer late
+        assert (done.returncode, said, job.runs()) == (0, [], 1), f"{job.group}: {done}"
+
+    for result, script, status in (("failed", "exit 3", 3), ("interrupted", "kill $$", 75), ("killed", "", 75)):
+        job = Job(w, f"retry-{result}", ())
+        if script:
+            job.does(old, script)
+        else:
+            kill_at_one_blow(job.begins(old).pid)
+        done = w.run(*job.words(new, "true"))
+        assert (done.returncode, job.runs()) == (status, 1), f"{job.group}: {done}"
+
+
+def stopped_by_an_outage(w: World, old: Version, new: Version) -> None:
+    """The job of the new version exits with 0, and the old version repeats it."""
+    job = Job(w, "stopped")
+    process = job.begins(new)
+    w.request("POST", "/leasehold/faults", {"action": "refuse", "code": 503})
+    assert process.wait(PATIENCE_S) == 75, f"{job.group}: {process}"
+    w.request("DELETE", "/leasehold/faults")
+    job.does(old, "true")
+
+
+def long_lease(w: World, old: Version, new: Version) -> None:
+    """The job of the new version is cut off for longer than the old version's lease. The old version waits for it all the same."""
+    job, gate = Job(w, "long-lease", ()), w.folder / "gate"
+    process = job.begins(new, f"until test -e {gate}; do sleep 0.2; done", "--user-agent=cut-off")
+    w.request("POST", "/leasehold/faults", {"action": "refuse", "code": 503, "user_agent": "cut-off"})
+    following = w.spawn(*job.words(old, "true", "--force"))
+    time.sleep(OUTAGE_S)
+    assert (process.poll(), following.poll(), job.runs()) == (None, None, 1), f"{job.group}: the job was stopped, or runs twice"
+
+    w.request("DELETE", "/leasehold/faults")
+    gate.touch()
+    assert process.wait(PATIENCE_S) == 0, f"{job.group}: {process}"
+
+
 def main() -> None:
     old, new = versions(sys.argv[1], sys.argv[2])
-    with world(new) as w:
-        for part in (shared_results, forced, crash):
+
+    def play(part: Callable[[World, Version, Version], None]) -> None:
+        with world(new) as w:
             part(w, old, new)
+    with concurrent.futures.ThreadPoolExecutor(3) as pool:
+        list(pool.map(play, (long_lease, skipped_starts, stopped_by_an_outage, crash, shared_results, forced)))
     print("jobs: good")
 
 

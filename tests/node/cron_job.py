@@ -13,6 +13,8 @@ from place import PATIENCE_S, Object, Place, ensure, now
 from support.process import wait_for
 
 INTERVAL_S = 18  # Kubernetes would first retry after 10 s, which is more than half of this
+DAY_S = 86400
+INTERRUPTED = 75
 SLOW_STOP_S = 300
 SLOW_TO_STOP = """trap 'touch /opt/stopping' TERM
 until test -e /opt/gate; do sleep 0.2; done
@@ -20,9 +22,9 @@ exit 1"""
 
 
 class CronJob:
-    """The manual's, with a short interval. Its job is `script`, and each run leaves a line."""
+    """The manual's, by default with a short interval. Its job is `script`, and each run leaves a line."""
 
-    def __init__(self, place: Place, script: str) -> None:
+    def __init__(self, place: Place, script: str, interval_s: int = INTERVAL_S) -> None:
         self.place, self.began = place, datetime.datetime.now(datetime.UTC)
         page = Page(place, "docs/jobs.md")
         self.folder = page.folder
@@ -31,7 +33,7 @@ class CronJob:
         (self.folder / "runs").touch()
 
         (manifest,) = page.fences("A Kubernetes CronJob", "yaml")
-        (self.object,) = place.parsed(manifest.replace("--once-every=5m", f"--once-every={INTERVAL_S}s"))
+        (self.object,) = place.parsed(manifest.replace("--once-every=5m", f"--once-every={interval_s}s"))
         self.object["spec"].update(schedule=self.hourly(minutes_ago=30), startingDeadlineSeconds=900)
         self.pod = self.object["spec"]["jobTemplate"]["spec"]["template"]["spec"]
         self.pod["volumes"] = [{"name": "job", "hostPath": {"path": str(self.folder)}}]
@@ -69,6 +71,10 @@ class CronJob:
         wait_for(is_decided, f"a Job that is {condition}", PATIENCE_S, 0.5)
         ensure(len(self.runs()) == 1, f"the job has run in {self.runs()}")
 
+    def stop_slowly(self) -> None:
+        self.pod["terminationGracePeriodSeconds"] = 2 * SLOW_STOP_S
+        self.container["command"].insert(3, f"--drain-timeout={SLOW_STOP_S}s")
+
     def await_result(self, result: str) -> None:
         def noted() -> str:
             return str(self.place.lease()["metadata"]["annotations"]["leasehold.dev/tick"])
@@ -96,8 +102,7 @@ def cron_job_is_replaced(place: Place) -> None:
     """The old job is slow to stop, so neither run completes."""
     cron_job = CronJob(place, SLOW_TO_STOP)
     cron_job.object["spec"]["concurrencyPolicy"] = "Replace"
-    cron_job.pod["terminationGracePeriodSeconds"] = 2 * SLOW_STOP_S
-    cron_job.container["command"].insert(3, f"--drain-timeout={SLOW_STOP_S}s")
+    cron_job.stop_slowly()
     cron_job.start()
     next_run = now() + INTERVAL_S / 2
     wait_for(lambda: now() > next_run, "half the interval", PATIENCE_S, 0.2)
@@ -111,3 +116,61 @@ def cron_job_is_replaced(place: Place) -> None:
 
     (cron_job.folder / "gate").touch()
     cron_job.await_result("interrupted")
+
+
+# ---- without `backoffLimit: 0` ----
+
+
+class Retried(CronJob):
+    """A daily job that has begun. Kubernetes retries its Pod once."""
+
+    def __init__(self, place: Place, script: str) -> None:
+        super().__init__(place, script, DAY_S)
+        self.object["spec"]["jobTemplate"]["spec"]["backoffLimit"] = 1
+        self.stop_slowly()
+        self.start()
+        (self.first,) = self.runs()
+
+    def await_retry(self, *states: str) -> Object:
+        """Until its container is in one of these states. Returns that state."""
+        def state() -> Object | None:
+            retries = (pod for pod in self.place.pods() if pod["metadata"]["name"] != self.first)
+            found = (one["state"].get(name) for pod in retries for one in pod["status"].get("containerStatuses", ()) for name in states)
+            return next(filter(None, found), None)
+        return wait_for(state, f"a retry that is {' or '.join(states)}", 2 * PATIENCE_S, 0.5)
+
+    def fails_with(self, status: int) -> None:
+        ended = self.await_retry("terminated")
+        ensure(ended["exitCode"] == status, f"the retry has ended so: {ended}")
+        self.await_job("Failed")
+
+
+def cron_job_retry_after_a_failure(place: Place) -> None:
+    Retried(place, "exit 3").fails_with(3)
+
+
+def cron_job_retry_after_a_kill(place: Place) -> None:
+    cron_job = Retried(place, "exec sleep 1000")
+    place.kill(cron_job.first)
+    cron_job.fails_with(INTERRUPTED)
+
+
+def cron_job_retry_after_an_eviction(place: Place) -> None:
+    """The retry begins while the evicted Pod still renews its lease."""
+    cron_job = Retried(place, SLOW_TO_STOP)
+    place.kubectl("delete", "pod", cron_job.first, "--wait=false")
+    cron_job.await_retry("running", "terminated")
+
+    renewals: set[str] = set()
+
+    def has_renewed() -> bool:
+        renewals.add(place.lease()["spec"]["renewTime"])
+        return len(renewals) > 3
+    wait_for(has_renewed, "renewals", PATIENCE_S, 0.5)
+
+    (cron_job.folder / "gate").touch()
+    cron_job.fails_with(INTERRUPTED)
+
+
+TESTS = (cron_job_retry_after_a_kill, cron_job_retry_after_an_eviction, cron_job_retry_after_a_failure, cron_job_is_replaced, cron_job_fails,
+         cron_job_is_interrupted)

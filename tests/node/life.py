@@ -18,6 +18,7 @@ from typing import Callable
 
 import chart
 import clients
+import cron_job
 import image_settings
 import installer
 import laptop
@@ -33,7 +34,6 @@ import updates
 from applied import applied_deployment, applied_stateful_set
 from camel import camel_rollout
 from celery_beat import celery_beat
-from cron_job import cron_job_fails, cron_job_is_interrupted, cron_job_is_replaced
 from fast_failover import fast_failover
 from guides import guides
 from hardened import hardened_with_kill, hardened_without_kill
@@ -361,8 +361,7 @@ LONG_TESTS: tuple[Test, ...] = (spring_life, celery_beat, guides, alerts, alerts
                                 preflight_with_helm3, preflight_with_helm4, without_a_manifest, serving, spring_kotlin_without_history,
                                 redis_in_an_outage)
 TESTS: tuple[Test, ...] = (fast_failover, zone, service, sidecar, sidecar_contrib, sidecar_check, owned_lease, rollout, crash_release, removal, stop_signal, one_of,
-                           slots, configmap, pod_age, kubeconfigs, cron_job_is_replaced, cron_job_fails, cron_job_is_interrupted, hung_webhook,
-                           invalid_label, preflight_judge, stopped_kubelet, cut_off_kubelet)
+                           slots, configmap, pod_age, kubeconfigs, hung_webhook, invalid_label, preflight_judge, stopped_kubelet, cut_off_kubelet)
 
 
 # ---- the run --------------------------------------------------------------------------------------------------------
@@ -375,7 +374,7 @@ def all_stories() -> dict[str, Story]:
     return {**by_name(LONG_TESTS), **by_name(two_releases.TESTS), **by_name(laptop.TESTS), **by_name(updates.TESTS),
             **chart.stories(), **clients.stories(), **by_name(live_pod.TESTS),
             **by_name(migrations.TESTS), **by_name(installer.TESTS), **by_name(pod_name.TESTS), **by_name(stranded.TESTS), **by_name(switches.TESTS),
-            **by_name(image_settings.TESTS), **by_name(pre_stop.TESTS), **by_name(TESTS), **outlive.stories()}
+            **by_name(image_settings.TESTS), **by_name(pre_stop.TESTS), **by_name(cron_job.TESTS), **by_name(TESTS), **outlive.stories()}
 
 
 def named(stories: list[Played], *beginnings: str) -> list[Played]:
