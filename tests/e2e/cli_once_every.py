@@ -205,6 +205,12 @@ class OnceEvery(Workers):
         self.ends(self.machine("b"), 75, "by a has not recorded its end")
         self.assertEqual(self.runs(), ["a"])
 
+    def test_term_does_not_turn_that_retry_into_a_success(self) -> None:
+        kill_at_one_blow(self.gated("a").pid)
+        retry = self.standby("b")
+        retry.terminate()
+        self.ends(retry, 75, "asked to exit")
+
     def test_a_run_that_term_interrupts_is_repeated(self) -> None:
         first = self.gated("a")
         first.terminate()

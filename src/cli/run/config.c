@@ -15,8 +15,7 @@ enum { ONCE_EVERY_MIN_S = 2 };
 #define TRIAL_TIMEOUT_NS (600 * NS_PER_S) /* the default of progressDeadlineSeconds */
 /* So long a worker counts as starting, beyond the time that its probes allow. It is the default of progressDeadlineSeconds. */
 #define START_LIMIT_NS (600 * NS_PER_S)
-/* After a crash, each start of a job waits for the whole lease. If its scheduler ends it sooner, often after a minute, the job never runs.
- */
+/* After a crash, each start of a job waits for the whole lease. If its scheduler ends it sooner, as after a minute, no job runs. */
 #define JOB_LEASE_MAX_NS (45 * NS_PER_S)
 #define CLEANUP_TIMEOUT_NS (2 * NS_PER_S)
 #define CLEANUP_TIMEOUT_MIN_NS (100 * NS_PER_MS)

@@ -63,6 +63,10 @@ int job_exit_code(const struct job *j, int skipped_status)
     const struct once_every *t = &j->tick;
     if (!t->interval_us)
         return 0;
+
+    bool was_asked_to_exit = !j->has_led && t->end == ONCE_EVERY_OPEN;
+    if (was_asked_to_exit)
+        return t->watches ? SUPERVISOR_EXIT_LOST : SUPERVISOR_EXIT_STANDBY;
     if (j->has_led || t->forces)
         return SUPERVISOR_EXIT_LOST;
 

@@ -26,7 +26,7 @@ void job_on_message(struct job *j, leasehold_group *g, const struct supervisor_m
 /* True if this candidate will not run the job. */
 bool job_is_skipped(const struct job *j);
 
-/* Returns the exit code when the election is over. It counts unless the job has ended by itself, or the user has stopped the run. */
+/* Returns the exit code when the election is over. It counts unless the job has ended by itself, or the user has stopped the job. */
 int job_exit_code(const struct job *j, int skipped_status);
 
 #endif

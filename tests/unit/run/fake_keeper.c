@@ -516,6 +516,6 @@ int fake_keeper_exit_code(const struct fake_keeper *k)
     case KEEPER_ENDING_ELECTOR:
         return k->elector_status;
     default:
-        return SUPERVISOR_EXIT_STANDBY;
+        return k->options->once && k->elector_done ? k->elector_status : SUPERVISOR_EXIT_STANDBY;
     }
 }

@@ -61,7 +61,7 @@ struct fake_keeper {
     bool was_frozen; /* it has ended in a pause, so that its lease may be over */
     bool has_announced, has_read_turn;
     bool is_survivor, has_reported_exit;
-    bool is_cut_off; /* as in struct keeper_term. All descendants of a job count as its background processes */
+    bool is_cut_off;       /* as in struct keeper_term. All descendants of a job count as its background processes */
     int64_t kill_timer_ns; /* when the kernel kills the keeper; INT64_MAX: never */
 
     enum keeper_state state;

@@ -157,6 +157,22 @@ static void the_retry_of_a_killed_job_fails_and_does_not_repeat_it(void **state)
     EXPECT(b_has_skipped(INTERRUPTED) && b->elector.job.tick.reason.result == ONCE_EVERY_LOST);
 }
 
+static void a_retry_that_is_evicted_while_it_watches_is_no_success(void **state)
+{
+    (void)state;
+    begin_job(JOB, (struct program){ .exits = false });
+    copy_kill(a);
+    start(b, JOB);
+    copy_terminate(b);
+    pass(S);
+    EXPECT(b_has_skipped(INTERRUPTED));
+
+    start(b, JOB " --force --skipped-status 9"); /* it only waits for the lock */
+    copy_terminate(b);
+    pass(S);
+    EXPECT(b_has_skipped(0));
+}
+
 /* An operator frees the lock. */
 static void a_start_that_watches_never_takes_a_free_lock(void **state)
 {
@@ -260,6 +276,7 @@ int main(void)
         STORY(a_start_waits_for_a_job_that_survives_an_outage),
         STORY(a_start_that_is_cut_off_does_not_blame_the_job),
         STORY(the_retry_of_a_killed_job_fails_and_does_not_repeat_it),
+        STORY(a_retry_that_is_evicted_while_it_watches_is_no_success),
         STORY(a_start_that_watches_never_takes_a_free_lock),
         STORY(the_retry_of_an_evicted_job_waits_for_its_result),
         STORY(an_evicted_job_that_finishes_its_work_has_succeeded),
