@@ -19,6 +19,7 @@ struct reading {
     struct camel_setting camel;
     const struct entry *first_of_camel, *label_key, *label_value;
     bool has_settings;
+    bool has_plain_server;             /* an application's file names the server without a prefix */
     bool configures_service;           /* keys with a prefix configure the cluster service of a released Camel */
     bool names_lease, names_configmap; /* as Camel's type of resource */
 };
@@ -182,16 +183,28 @@ static int resolve_and_set(struct reading *r, const struct entry *e, const struc
     return error;
 }
 
-/* True if the application may have a key like this for itself, and we send its value to the API server. */
-static bool is_doubtful_credential(const struct reading *r, const struct entry *e)
+/* True if the value may be a secret of the application. The API server would get it with every request. */
+static bool is_ambiguous_credential(const struct key *key)
 {
-    return r->keys.is_applications && (strcmp(e->key, "password") == 0 || strcmp(e->key, "token") == 0);
+    bool is_token = key->id == SETTING_TOKEN || key->id == SETTING_TOKEN_FILE;
+    return key->is_ambiguous && (is_token || key->id == SETTING_USERNAME || key->id == SETTING_PASSWORD);
+}
+
+/* Call this after an entry was applied. It may have had no effect, for example if its placeholder has no value. */
+static void note_server(struct reading *r, const struct entry *e, const struct key *key)
+{
+    const struct setting_value *server = &r->o->values[SETTING_SERVER];
+    if (key->id == SETTING_SERVER && server->origin && strcmp(server->origin, e->origin) == 0)
+        r->has_plain_server = key->is_ambiguous && server->text[0];
 }
 
 static int apply_entry(struct reading *r, const struct entry *e)
 {
     struct key key;
     keys_judge(&r->keys, e, &key);
+    if (is_ambiguous_credential(&key)) /* see apply_credential(). Used or not, a key of Camel's selects the kind of lock. */
+        return key.owner == KEY_OF_CAMEL && e->rank != ENTRY_INACTIVE ? note_camels(r, e, &key) : 0;
+
     bool has_effect = key.id < SETTINGS || key.owner == KEY_OF_COMMAND;
     if (e->rank == ENTRY_INACTIVE && has_effect)
         return options_warn(r->o, "%s: %.120s is not used: its profile is not active (%s)", e->origin, e->written,
@@ -209,10 +222,28 @@ static int apply_entry(struct reading *r, const struct entry *e)
 
     r->has_settings = true;
     int error = key.owner == KEY_OF_CAMEL ? note_camels(r, e, &key) : 0;
-    if (error == 0 && is_doubtful_credential(r, e))
-        error = options_warn(r->o, "%s: %s is sent to the API server: write leasehold.%s if that is right, else rename the key", e->origin,
-                             e->key, e->key);
-    return error == 0 && has_effect ? resolve_and_set(r, e, &key) : error;
+    if (error == 0 && has_effect)
+        error = resolve_and_set(r, e, &key);
+    note_server(r, e, &key);
+    return error;
+}
+
+/* Applies an entry if it is an ambiguous credential. Call this after all other entries, since the server decides. `password` belongs to
+ * `server` in the same file: either both are ours, or both are the application's. Any other server must not get that password. */
+static int apply_credential(struct reading *r, const struct entry *e)
+{
+    struct key key;
+    keys_judge(&r->keys, e, &key);
+    if (!is_ambiguous_credential(&key) || entries_find(r->all, e->key) != e)
+        return 0;
+
+    bool is_set_with_prefix = r->o->values[key.id].text && !r->o->is_tied_to_server[key.id];
+    if (!r->has_plain_server || is_set_with_prefix)
+        return options_warn(r->o, "%s: %.120s is not used: " KEYS_ADVISE_PREFIX, e->origin, e->written, settings_table[key.id].name);
+
+    int error = resolve_and_set(r, e, &key);
+    r->o->is_tied_to_server[key.id] = r->o->values[key.id].text != NULL;
+    return error;
 }
 
 int apply_entries(leasehold_options *o, const leasehold_options *target, const char *file, struct entries *all)
@@ -228,6 +259,8 @@ int apply_entries(leasehold_options *o, const leasehold_options *target, const c
     int error = 0;
     for (size_t i = 0; error == 0 && i < all->count; i++)
         error = apply_entry(r, &all->list[i]);
+    for (size_t i = 0; error == 0 && i < all->count; i++)
+        error = apply_credential(r, &all->list[i]);
     if (error == 0 && r->first_of_camel)
         error = complete_camels(r);
     if (error == 0 && r->keys.is_applications && !r->has_settings)

@@ -95,7 +95,7 @@ static void judge_camels(const char *name, struct key *ret)
 static void advise_prefix(const char *name, struct key *ret)
 {
     ret->owner = KEY_LOOKS_ALIKE;
-    snprintf(ret->name, sizeof ret->name, "if it is meant for Leasehold, write leasehold.%.80s", name);
+    snprintf(ret->name, sizeof ret->name, KEYS_ADVISE_PREFIX, name);
 }
 
 /* Returns the setting of the lock that a key of an application resembles, or NULL. */
@@ -148,6 +148,7 @@ void keys_judge(const struct keys *file, const struct entry *e, struct key *ret)
         camels = e->key == file->bean ? "enabled" : below(e->key, file->bean);
 
     ret->id = SETTINGS;
+    ret->is_ambiguous = file->is_applications && !ours && !camels;
     answer(ret, KEY_OF_APPLICATION, "");
     if (camels)
         judge_camels(camels, ret);

@@ -15,10 +15,12 @@ enum key_owner {
 };
 
 enum { KEY_NAME_MAX = 512 };
+#define KEYS_ADVISE_PREFIX "if it is meant for Leasehold, write leasehold.%.80s"
 
 struct key {
     enum key_owner owner;
     enum setting_id id;      /* SETTINGS: it changes no setting */
+    bool is_ambiguous;       /* it has no prefix in the file of an application, which may use the same word for itself */
     char name[KEY_NAME_MAX]; /* in one spelling: ours, or as camel_translate() takes it. LOOKS_ALIKE: advice */
 };
 

@@ -27,10 +27,27 @@ static void drop(struct setting_value *value, enum setting_type type)
 static void unset(leasehold_options *o, size_t id)
 {
     drop(&o->values[id], settings_table[id].type);
+    o->is_tied_to_server[id] = false;
     if (setting_names_lock(id))
         o->locks.former[id - SETTING_NAMESPACE].counts = false;
     if (id == SETTING_LOCK_NAME)
         o->locks.name_is_prefix = false;
+}
+
+/* Call this before `server` replaces the present server. NULL: there will be none. */
+static void drop_tied_credentials(leasehold_options *o, const char *server)
+{
+    if (server && strcmp(server, options_value(o, SETTING_SERVER)) == 0)
+        return;
+    for (size_t id = 0; id < SETTINGS; id++) {
+        if (!o->is_tied_to_server[id])
+            continue;
+        const char *name = settings_table[id].name;
+        unset(o, id);
+        /* Without memory for the warning, the credential must still go. */
+        (void)options_warn(o, "%s of the settings file is not used, since the file's server is overridden: write leasehold.%s to use it",
+                           name, name);
+    }
 }
 
 /* Call this after `o` has got the values of `from`. */
@@ -63,6 +80,8 @@ static int store(leasehold_options *o, size_t id, struct setting_value value)
     char *copy = value.text ? strdup(value.text) : NULL;
     if (value.text && !copy)
         return LEASEHOLD_ERR_MEMORY;
+    if (id == SETTING_SERVER)
+        drop_tied_credentials(o, copy);
     unset(o, id);
     o->values[id] = (struct setting_value){ copy, value.number, NULL };
     derive(o);
@@ -237,6 +256,7 @@ leasehold_options *leasehold_options_copy(const leasehold_options *o)
             copy = leasehold_options_unref(copy);
     if (copy && o) {
         copy->locks = o->locks;
+        memcpy(copy->is_tied_to_server, o->is_tied_to_server, sizeof o->is_tied_to_server);
         leasehold_options_set_log(copy, o->log, o->log_user);
         copy->host = o->host;
         copy->traits = o->traits;
@@ -269,11 +289,14 @@ int options_merge(const leasehold_options *base, const leasehold_options *overri
 
 void options_move(leasehold_options *o, leasehold_options *from)
 {
+    if (from->values[SETTING_SERVER].text)
+        drop_tied_credentials(o, from->values[SETTING_SERVER].text);
     for (size_t i = 0; i < SETTINGS; i++) {
         if (!from->values[i].text)
             continue;
         unset(o, i);
         o->values[i] = from->values[i];
+        o->is_tied_to_server[i] = from->is_tied_to_server[i];
         from->values[i] = (struct setting_value){ NULL, 0, NULL };
     }
     take_hints(o, from);

@@ -226,6 +226,8 @@ struct leasehold_options {
     struct option_other *others;
     /* The command overrides the setting, or does not use it. So in a file its placeholders need no value. */
     bool is_needless[SETTINGS];
+    /* The value is a credential that only the present `server` may get. Setting another server removes it. */
+    bool is_tied_to_server[SETTINGS];
     struct lock_hints locks;
     /* About the files that were loaded. A service logs them when it opens. */
     char *warnings[OPTIONS_WARNINGS_MAX];

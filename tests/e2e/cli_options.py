@@ -85,6 +85,16 @@ class Options(Workers):
             self.assertIn(part, said)
         self.assertNotIn("hidden", said)
 
+    def test_the_token_of_an_application_does_not_reach_the_server(self) -> None:
+        file, url = self.folder / "application.properties", self.dev_server.url
+        self.fault(action="refuse", code=403, token="secret")
+        for lines, options, is_sent in (("token=secret", (), False), ("server=http://127.0.0.1:1\ntoken=secret", ("--server", url), False),
+                                        ("leasehold.token=secret", (), True), (f"server={url}\ntoken=secret", (), True)):
+            file.write_text(f"spring.application.name=shop\n{lines}\n")
+            result = self.leasehold("status", "--config", file, *options)
+            self.assertEqual((result.returncode != 0, "write leasehold.token" in result.stderr), (is_sent, not is_sent), result)
+            self.assertNotIn("secret", result.stderr)
+
     def test_commands_with_camels_file(self) -> None:
         file = self.folder / "application.properties"
         file.write_text("force=true\n" + "".join(f"camel.cluster.kubernetes.{line}\n" for line in ("resource-type=Lease", "colour=red", "pod-name=${NONE}")))

@@ -190,8 +190,90 @@ static void a_key_without_effect_gets_a_warning(void **state)
     warns(NAME "=x\nspring.profiles.active=${NONE}", "no such profile is active");
     warns(QUARKUS "rebalancing=true", "balance");
     warns("a.b=c", "f has no settings");
-    warns("a.b=c\npassword=p", "password is sent to the API server");
-    is("password", "p");
+    warns(NAME "=x\npassword=p", "f:2: password is not used: if it is meant for Leasehold, write leasehold.password");
+    warns(NAME "=x\noauthToken=t", "f:2: oauthToken is not used: if it is meant for Leasehold, write leasehold.token");
+}
+
+/* Returns all credentials in one text. */
+static const char *credentials(const leasehold_options *options)
+{
+    static char text[256];
+    snprintf(text, sizeof text, "%s%s%s%s", options_value(options, SETTING_USERNAME), options_value(options, SETTING_PASSWORD),
+             options_value(options, SETTING_TOKEN), options_value(options, SETTING_TOKEN_FILE));
+    return text;
+}
+
+static void a_credential_without_a_prefix_needs_its_server_beside_it(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *text, *credentials;
+    } cases[] = {
+        /* The application's. */
+        { "a.b=c\nusername=u\npassword=p\ntoken=t", "" },
+        { "a.b=c\ntoken-file=f\noauthToken=t\noauth-token=t\npassword[0]=p", "" },
+        { "a.b: c\npassword: p", "" },
+        { "a:\n  b: c\ntoken-file: f\noauthToken: t", "" },
+        { "a:\n  b: c\nserver: https://a\ntoken: t\ntoken-file: f", "" },
+        { "a.b=c\npassword='p' # it is not checked either\nusername=${NONE}", "" },
+        { "%prod.password=p", "" },
+        { "a.b=c\nleasehold.server=https://a\npassword=p", "" },
+        { SPRING "master-url=https://a\npassword=p", "" },
+        { "a.b=c\nserver=https://broker\npassword=p\nleasehold.server=https://a", "" },
+        { "%dev.server=https://a\npassword=p", "" },
+        { "a.b=c\nserver=\npassword=p", "" },
+        { "a.b=c\nserver=${NONE:}\npassword=p", "" },
+        { "a.b=c\nleasehold.token=ours\ntoken=t", "ours" },
+        { "a.b=c\nserver=https://a\nleasehold.token=ours\ntoken=t", "ours" },
+        /* Ours. */
+        { "username=u\npassword=p", "up" },
+        { "leasehold.lock=lease\ntoken=t", "t" },
+        { "a.b=c\nleasehold.username=u\n" SPRING "password=p", "up" },
+        { "a.b=c\nserver=https://a\nusername=u\npassword=p", "up" },
+        { "a.b=c\ntoken=old\ntoken=t\n%dev.token=dev\nserver=https://a", "t" },
+        { "a.url=https://a\nserver=${a.url}\ntoken-file=f", "f" },
+        { "a.b=c\nserver=https://a\n" SPRING "master-url=\ntoken=t", "t" },
+        { "a.b=c\nmasterUrl=https://a\noauthToken=t", "t" },
+        { "a:\n  b: c\nmasterUrl: https://a\noauthToken: t\npassword: p", "t" },
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        reads(cases[i].text);
+        if (strcmp(credentials(o), cases[i].credentials) != 0)
+            fail_msg("%s\ngives the credentials \"%s\"", cases[i].text, credentials(o));
+    }
+
+    /* A group must not move to another lock because a key is no longer used. */
+    reads("a.b=c\noauthToken=t");
+    assert_string_equal(lock(LOCK_NAMED), "ConfigMap home/leaders");
+}
+
+static void a_credential_without_a_prefix_goes_to_no_other_server(void **state)
+{
+    (void)state;
+    const char *text = "a.b=c\nserver=https://broker\nusername=u\npassword=p";
+    reads(text);
+    assert_int_equal(leasehold_options_set(o, "server", "https://broker"), 0);
+    assert_string_equal(credentials(o), "up");
+    assert_int_equal(o->warning_count, 0);
+
+    leasehold_options *copy = leasehold_options_copy(o);
+    assert_int_equal(leasehold_options_set(copy, "server", NULL), 0);
+    assert_string_equal(credentials(copy), "");
+    leasehold_options_unref(copy);
+
+    assert_int_equal(leasehold_options_set(o, "username", "ours"), 0);
+    assert_int_equal(leasehold_options_set(o, "server", "https://a"), 0);
+    assert_string_equal(credentials(o), "ours");
+    assert_non_null(strstr(o->warnings[0], "password of the settings file is not used"));
+
+    setenv("LEASEHOLD_SERVER", "https://a", 1);
+    reads(text);
+    assert_int_equal(leasehold_options_load_environment(o), 0);
+    assert_string_equal(credentials(o), "");
+
+    reads("server=https://b\ntoken=ours"); /* no application reads this file */
+    assert_int_equal(leasehold_options_load_environment(o), 0);
+    assert_string_equal(credentials(o), "ours");
 }
 
 static void a_source_that_is_not_read_gets_a_warning(void **state)
@@ -393,6 +475,8 @@ int main(void)
         cmocka_unit_test_teardown(yaml_is_read_as_the_frameworks_do, ends),
         cmocka_unit_test_teardown(keys_of_the_application_are_neither_ours_nor_typos, ends),
         cmocka_unit_test_teardown(a_key_without_effect_gets_a_warning, ends),
+        cmocka_unit_test_teardown(a_credential_without_a_prefix_needs_its_server_beside_it, ends),
+        cmocka_unit_test_teardown(a_credential_without_a_prefix_goes_to_no_other_server, ends),
         cmocka_unit_test_teardown(a_source_that_is_not_read_gets_a_warning, ends),
         cmocka_unit_test_teardown(a_file_of_variables_gets_a_warning, ends),
         cmocka_unit_test_teardown(only_the_application_may_have_a_nul, ends),
