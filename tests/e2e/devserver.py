@@ -413,26 +413,34 @@ def test_no_variable_leads_the_command_to_another_server(tmp_path, variable):
         check(cluster.call("GET", LEASES)[1]["items"] == [])
 
 
-@pytest.mark.parametrize("key", ["server", "kubeconfig"])
-def test_a_file_that_names_a_server_gets_a_warning(tmp_path, key):
+@pytest.mark.parametrize("lines", [
+    "server={url}", "kubeconfig={config}", "context=production", "cluster=production", "user=admin", "in-application=yes",
+    "camel.cluster.kubernetes.master-url={url}\nlock=lease", "a.b=c\nserver={url}\ntoken=t\ntls-server-name=production\nas=admin"])
+def test_no_settings_file_leads_the_command_to_another_server(tmp_path, lines):
     settings = tmp_path / "settings"
     with Server("--write-kubeconfig", tmp_path / "config") as cluster:
-        value = cluster.url if key == "server" else str(tmp_path / "config")
-        settings.write_text(f"{key}={value}\nidentity=from-file\nstop-signal=INT\n")
-        check("warning" not in run_under_dev(LEASEHOLD_CONFIG=str(settings), **{f"LEASEHOLD_{key.upper()}": value}))
-        check(cluster.call("GET", LEASES)[1]["items"] == [])
-
-        check(f"warning: {settings} of LEASEHOLD_CONFIG names a server or kubeconfig" in run_under_dev(LEASEHOLD_CONFIG=str(settings)))
-        check("from-file" in json.dumps(cluster.call("GET", LEASES + "/g")[1]))
+        settings.write_text(lines.format(url=cluster.url, config=tmp_path / "config") + "\nstop-signal=INT\n")
+        run_under_dev(LEASEHOLD_CONFIG=str(settings), KUBERNETES_SERVICE_HOST="127.0.0.1", KUBERNETES_SERVICE_PORT=str(cluster.port))
+        check(cluster.call("GET", LEASES)[1]["items"] == [], "the command has taken a lock on the other server")
 
 
-def test_the_command_keeps_its_other_settings(tmp_path):
-    (tmp_path / "settings").write_text("renew-interval=1s\n")
-    check("warning" not in run_under_dev(LEASEHOLD_CONFIG=str(tmp_path / "settings")))
-    done = subprocess.run([LEASEHOLD, "dev", "--", "sh", "-c", 'cat "$LEASEHOLD_CONFIG"; echo "$LEASEHOLD_TOKEN ${LEASEHOLD_SERVER-unset}"'], input="identity=a\n",
-                          env={"PATH": os.environ["PATH"], "LEASEHOLD_CONFIG": "/dev/stdin", "LEASEHOLD_TOKEN": "t"}, capture_output=True, text=True,
-                          timeout=PATIENCE)
-    check(done.stdout == "identity=a\nt unset\n", done)
+@pytest.mark.parametrize(("file", "script"), [("/dev/stdin", ""), ("later", "cat >later;"), ("settings", "cd folder; cat >settings;")])
+def test_a_file_that_only_the_command_can_read_gives_all_settings_but_the_server(tmp_path, file, script):
+    (tmp_path / "folder").mkdir()
+    (tmp_path / "settings").touch()
+    with Server() as cluster:
+        done = subprocess.run([LEASEHOLD, "dev", "--", "sh", "-c", script + '"$0" run g -- printenv LEASEHOLD_IDENTITY', os.path.abspath(LEASEHOLD)],
+                              input=f"server={cluster.url}\nidentity=from-file\n", env={"PATH": os.environ["PATH"], "LEASEHOLD_CONFIG": file},
+                              cwd=tmp_path, capture_output=True, text=True, timeout=PATIENCE)
+        check(done.stdout == "from-file\n" and "warning" not in done.stderr, done)
+        check(cluster.call("GET", LEASES)[1]["items"] == [], "the command has taken a lock on the other server")
+
+
+def test_without_a_settings_file_the_command_can_choose_a_kubeconfig(tmp_path):
+    with Server("--write-kubeconfig", tmp_path / "config") as cluster:
+        done = subprocess.run([LEASEHOLD, "dev", "--", "env", f"KUBECONFIG={tmp_path / 'config'}", LEASEHOLD, "run", "g", "--", "printenv", "LEASEHOLD_TOKEN"],
+                              env={"PATH": os.environ["PATH"], "LEASEHOLD_CONFIG": "", "LEASEHOLD_TOKEN": "t"}, capture_output=True, text=True, timeout=PATIENCE)
+        check(done.stdout == "t\n" and len(cluster.call("GET", LEASES)[1]["items"]) == 1, done)
 
 
 @pytest.mark.parametrize("resource", ["lease", "Lease", "leases.coordination.k8s.io", "services", "leases", "configmaps", "events"])

@@ -17,7 +17,6 @@
 
 #include "base/environment.h"
 #include "base/thread.h"
-#include "cli/output/file.h"
 #include "cli/output/log.h"
 #include "kube/yaml_json.h"
 #include "supervisor/signals.h"
@@ -47,38 +46,29 @@ static void __attribute__((noreturn)) become_command(const struct dev *d, pid_t 
     signal(SIGPIPE, SIG_DFL);
     sigprocmask(SIG_SETMASK, &d->mask, NULL);
 
+    /* Leasehold's settings outrank KUBECONFIG, and a variable outranks a file of settings. The file of LEASEHOLD_CONFIG is not read here:
+     * it may be a pipe, and CMD may read it with another profile, or in another folder. So it could name any of these settings. */
+    const char *file = getenv("LEASEHOLD_CONFIG");
+    bool has_file = file && file[0];
+
     char kubeconfig[PATH_MAX + 16], url[256], own_kubeconfig[PATH_MAX + 32] = "LEASEHOLD_KUBECONFIG", server[256] = "LEASEHOLD_SERVER";
     snprintf(kubeconfig, sizeof kubeconfig, "KUBECONFIG=%s", d->kubeconfig);
     snprintf(url, sizeof url, "LEASEHOLD_DEV_URL=http://%s", devserver_address(d->server));
-    /* These two outrank KUBECONFIG. They are replaced, since without them a file of settings could choose the server. */
-    if (getenv(own_kubeconfig))
+    if (has_file || getenv(own_kubeconfig))
         snprintf(own_kubeconfig, sizeof own_kubeconfig, "LEASEHOLD_%s", kubeconfig);
-    if (getenv(server))
+    if (has_file || getenv(server))
         snprintf(server, sizeof server, "LEASEHOLD_SERVER=http://%s", devserver_address(d->server));
-    char **environment = environment_with((char *[]){ kubeconfig, url, own_kubeconfig, server, "LEASEHOLD_CONTEXT", "LEASEHOLD_CLUSTER",
-                                                      "LEASEHOLD_USER", "LEASEHOLD_IN_APPLICATION", NULL });
+    char *context = has_file ? "LEASEHOLD_CONTEXT=" DEV_KUBECONFIG_NAME : "LEASEHOLD_CONTEXT";
+    char *cluster = has_file ? "LEASEHOLD_CLUSTER=" DEV_KUBECONFIG_NAME : "LEASEHOLD_CLUSTER";
+    char *user = has_file ? "LEASEHOLD_USER=" DEV_KUBECONFIG_NAME : "LEASEHOLD_USER";
+    char **environment =
+        environment_with((char *[]){ kubeconfig, url, own_kubeconfig, server, context, cluster, user, "LEASEHOLD_IN_APPLICATION", NULL });
     if (environment)
         execvpe(d->settings.command[0], d->settings.command, environment);
 
     int why = errno;
     (void)!write(report, &why, sizeof why);
     _exit(SUPERVISOR_EXIT_NOT_FOUND);
-}
-
-/* CMD keeps LEASEHOLD_CONFIG for its other settings. A pipe is not read, since CMD would then find it empty. */
-static void warn_of_other_server(const struct arguments *of_dev)
-{
-    static const struct command client = { .name = "dev", .settings = SETTING_FOR_SERVER };
-    const char *file = getenv("LEASEHOLD_CONFIG");
-    struct arguments a;
-    int code;
-    if (!file || file_is_special(file) || !flags_parse(&client, of_dev->file_flags, true, 1, of_dev->words, &a, &code))
-        return;
-
-    bool names_kubeconfig = options_value(a.options, SETTING_KUBECONFIG)[0] && !getenv("LEASEHOLD_KUBECONFIG");
-    if ((names_kubeconfig || options_value(a.options, SETTING_SERVER)[0]) && !getenv("LEASEHOLD_SERVER"))
-        cli_log("dev", "warning: %s of LEASEHOLD_CONFIG names a server or kubeconfig, so CMD uses that one: remove it there", file);
-    flags_free(&a);
 }
 
 /* Returns 0, or an exit code after printing an error. */
@@ -199,8 +189,6 @@ int cli_dev(struct arguments *a)
     int result = dev_read_settings(a->words_count, a->words, &d.settings);
     if (result != DEV_GO_ON)
         return result;
-    if (d.settings.command)
-        warn_of_other_server(a);
 
     sigemptyset(&d.waited);
     for (size_t i = 0; i < sizeof signals / sizeof signals[0]; i++)

@@ -32,6 +32,9 @@ int dev_complain(const char *what, const char *value, const char *way_out);
 
 /* ---- dev_kubeconfig.c ---- */
 
+/* The name of the only context, cluster and user. */
+#define DEV_KUBECONFIG_NAME "leasehold-dev"
+
 /* Returns 0, or an exit code after printing an error. */
 int dev_write_kubeconfig(const char *path, const char *address);
 /* Makes a new file, and writes its name to `path`. Returns 0, or -1 and errno. */

@@ -16,20 +16,20 @@ static int fill_kubeconfig(int fd, const void *address)
                         "apiVersion: v1\n"
                         "kind: Config\n"
                         "clusters:\n"
-                        "- name: leasehold-dev\n"
+                        "- name: " DEV_KUBECONFIG_NAME "\n"
                         "  cluster:\n"
                         "    server: http://%s\n"
                         "    insecure-skip-tls-verify: true\n"
                         "users:\n"
-                        "- name: leasehold-dev\n"
+                        "- name: " DEV_KUBECONFIG_NAME "\n"
                         "  user: {}\n"
                         "contexts:\n"
-                        "- name: leasehold-dev\n"
+                        "- name: " DEV_KUBECONFIG_NAME "\n"
                         "  context:\n"
-                        "    cluster: leasehold-dev\n"
-                        "    user: leasehold-dev\n"
+                        "    cluster: " DEV_KUBECONFIG_NAME "\n"
+                        "    user: " DEV_KUBECONFIG_NAME "\n"
                         "    namespace: default\n"
-                        "current-context: leasehold-dev\n",
+                        "current-context: " DEV_KUBECONFIG_NAME "\n",
                         (const char *)address);
     return file_write_all(fd, text, (size_t)size);
 }
@@ -39,7 +39,7 @@ static bool is_own_kubeconfig(const char *text)
 {
     const char *server = strstr(text, " server: ");
     bool has_one_server = server && !strstr(server + 1, " server: ");
-    return has_one_server && strstr(server, " server: http://") && strstr(text, " name: leasehold-dev");
+    return has_one_server && strstr(server, " server: http://") && strstr(text, " name: " DEV_KUBECONFIG_NAME);
 }
 
 int dev_write_kubeconfig(const char *path, const char *address)

@@ -62,7 +62,6 @@ struct arguments {
     const struct command *command;
     char **words; /* all words from the command's name on, unchanged; ends with NULL */
     int words_count;
-    const struct setting *file_flags; /* with COMMAND_READS_WORDS: for a call of flags_parse() */
     /* Owned. Flags override the environment, and the environment overrides the file. */
     leasehold_options *options;
     leasehold_options *given; /* owned: only those of the command line */
