@@ -200,8 +200,8 @@ void keeper_background_on_event(struct keeper *k, enum keeper_event event, int64
 /* Shortens that time if only daemons are left. No event shows that a process has become one, so call this in each turn of the loop. */
 void keeper_background_look(struct keeper *k);
 
-/* Call this at finishes_until. Asks the background processes to stop, and logs that. */
-void keeper_background_cut(struct keeper *k, int64_t now);
+/* Call this at finishes_until, before the stop signal is sent. */
+void keeper_background_log_cut(const struct keeper *k, int64_t now);
 
 /* Call this before the work gets a stop signal or is killed. If the lease is lost, a job then counts as cut off whatever its status: many
  * programs exit with 0 at the signal, and a filter's status is not known. */

@@ -47,7 +47,7 @@ static bool is_finishing(const struct keeper *k)
 static void limit(struct keeper *k, int64_t until, int64_t now)
 {
     k->term.finishes_until = time_min(k->term.finishes_until, time_max(until, now));
-    keeper_give_grace(k, time_max(k->term.finishes_until, now), k->options->stop_timeout_ns);
+    k->grace_at = time_min(k->grace_at, time_max(k->term.finishes_until, now) + k->options->stop_timeout_ns);
 }
 
 /* The commands that a shell starts with & ignore Ctrl-C, so it must reach the reaper. Without a terminal, cron would mail the line. */
@@ -77,14 +77,11 @@ void keeper_background_look(struct keeper *k)
         limit(k, k->term.ended_at + k->options->stop_timeout_ns, clock_boot_ns());
 }
 
-void keeper_background_cut(struct keeper *k, int64_t now)
+void keeper_background_log_cut(const struct keeper *k, int64_t now)
 {
     if (leftovers_has_background(&k->leftovers))
         control_send(k->control_fd, CONTROL_LOG, 0,
                      "stopping the job's background processes %lld s after its exit, so their output may be incomplete: let the job "
                      "wait for them, or stop them",
                      (long long)((now - k->term.ended_at + NS_PER_S / 2) / NS_PER_S));
-
-    leftovers_signal_late(&k->leftovers);
-    keeper_report_leftovers(k, false);
 }
