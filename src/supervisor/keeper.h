@@ -78,7 +78,7 @@ struct keeper_term {
 
     /* The end. */
     bool lost;                     /* the work ends because the lease was lost */
-    bool is_cut_off;               /* that loss has stopped a job before its end, see keeper_note_cut() */
+    bool is_cut_off;               /* a job was stopped before its end, see keeper_note_cut() */
     enum supervisor_reason reason; /* from the elector's newest STOP or MUST_KILL */
     int64_t hook_until;            /* in state HOOKING: when CMD gets the stop signal at the latest */
     int64_t grace_ns;              /* of a planned stop: the drain timeout, or the time of a probe that has failed */
@@ -86,6 +86,7 @@ struct keeper_term {
     int64_t signalled_at;          /* when CMD got the stop signal; 0: not yet */
     int64_t ended_at;              /* when CMD has ended, if it has left processes behind */
     int64_t finishes_until;        /* with leftovers.job_finishes: when the job's background processes get the stop signal */
+    bool is_hurried;               /* a reason to stop has come before that time */
     int64_t input_ended_at;        /* since when only filters are left; 0: not yet */
     int wait_status;               /* of CMD, as from waitpid(2) */
     enum supervisor_outcome outcome;
@@ -204,7 +205,8 @@ void keeper_background_look(struct keeper *k);
 void keeper_background_log_cut(const struct keeper *k, int64_t now);
 
 /* Call this before the work gets a stop signal or is killed. If the lease is lost, a job then counts as cut off whatever its status: many
- * programs exit with 0 at the signal, and a filter's status is not known. */
+ * programs exit with 0 at the signal, and a filter's status is not known. In a planned stop, CMD's status counts, but it cannot speak for
+ * background processes that are cut early after its exit. */
 void keeper_note_cut(struct keeper *k);
 
 /* Logs the result of a signal for the leftovers. */

@@ -66,9 +66,13 @@ void keeper_background_on_event(struct keeper *k, enum keeper_event event, int64
     if (!is_finishing(k))
         return;
 
-    limit(k, limit_by(k, event, now), now);
+    int64_t until = limit_by(k, event, now);
+    limit(k, until, now);
+
     if (event == KEEPER_CMD_EXITED)
         announce(k, now);
+    else if (until != INT64_MAX)
+        k->term.is_hurried = true;
 }
 
 void keeper_background_look(struct keeper *k)

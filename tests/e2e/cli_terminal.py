@@ -142,4 +142,4 @@ class Typing(Workers):
         job = self.on_terminal("--once-every=1d", "--stop-timeout=100ms", "--", "sh", "-c", "sleep 600 & exit 3")
         self.await_log("waiting up to 600 s for the job's background processes")
         os.write(self.keyboard, b"\x03")
-        self.assertEqual(job.wait(PATIENCE_S), 3)
+        self.assertEqual(job.wait(PATIENCE_S), 3, "a failure must keep its status")

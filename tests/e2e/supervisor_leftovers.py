@@ -462,6 +462,25 @@ def test_only_a_cut_after_a_loss_changes_the_status(steps, status):
         assert run.process.returncode == status, f"status {run.process.returncode}: {run.log()}"
 
 
+@pytest.mark.parametrize("stop", ["term", "handover"])
+@pytest.mark.parametrize(("is_cut", "status"), [(True, 75), (False, 0)])
+def test_an_early_cut_in_a_planned_stop_is_no_success(stop, is_cut, status):
+    with finishing("(: >ready; until [ -e go ]; do sleep 0.01; done) & " + AFTER_READY) as run:
+        if stop == "term":
+            run.signal_run(signal.SIGTERM)
+        else:
+            run.send(stop)
+            run.settle()
+        if is_cut:
+            run.move_to(run.now + DRAIN_TIMEOUT)
+        else:
+            (run.folder / "go").touch()
+        run.hears("ended")
+        run.send("done")
+        run.wait("the end of the run", lambda: run.process.poll() is not None)
+        assert run.process.returncode == status, f"status {run.process.returncode}: {run.log()}"
+
+
 def test_a_daemon_gets_none_of_the_time_to_finish():
     with finishing(f"{RUN} daemon & {AFTER_READY}; until [ -e finish ]; do sleep 0.01; done &") as run:
         (run.folder / "finish").touch()
