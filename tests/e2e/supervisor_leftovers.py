@@ -446,7 +446,7 @@ def test_a_background_process_does_not_outlast_the_lease():
     pytest.param("loss", 0, id="ends_by_itself"),
     pytest.param("cut kill", 0, id="stray"),
 ])
-def test_only_a_cut_after_a_loss_changes_the_status(steps, status):
+def test_a_cut_after_a_loss_changes_the_status(steps, status):
     with finishing("(trap '' TERM; : >ready; until [ -e go ]; do sleep 0.01; done) & " + AFTER_READY) as run:
         for step in steps.split():
             if step != "cut":

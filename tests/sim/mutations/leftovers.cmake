@@ -10,4 +10,4 @@ puppet_mutation(shielded_save_gets_term leftovers shields_its_save_gets_no_term[
 puppet_mutation(filter_of_job_is_cut leftovers filter_of_a_job_finishes)
 puppet_mutation(killed_job_has_time_to_finish leftovers the_child_of_a_killed_job)
 puppet_mutation(stray_process_costs_a_run leftovers time_to_finish[half_the_rest])
-puppet_mutation(cut_filter_is_a_success leftovers only_a_cut_after_a_loss[cut])
+puppet_mutation(cut_filter_is_a_success leftovers changes_the_status[cut])
