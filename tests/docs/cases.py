@@ -192,6 +192,12 @@ class Play(World):
         self.request("DELETE", "/leasehold/faults")
         self.takes_over_again()
 
+    def outage_in_step(self) -> None:
+        self.fault(action="refuse", token="first")
+        self.assertEqual(self.first.wait(PATIENCE), 75)
+        self.assertEqual(self.log().count("ending this process"), 1)
+        self.works("second")
+
     def gunicorn(self) -> None:
         self.addCleanup(self.end, self.first)  # SIGKILL would leave its workers behind
         self.assertEqual("master process" in self.log(), "--preload" in self.case.arguments)
@@ -215,6 +221,8 @@ CASES = {
     "handover": Case(Play.handover),
     "TERM": Case(Play.term),
     "outage": Case(Play.outage, LEASE_S),
+    "outage in a long step": Case(Play.outage_in_step, LEASE_S),
+    "outage in a long step as PID 1": Case(Play.outage_in_step, LEASE_S, prefix=AS_PID_1),
     "fails as PID 1": Case(Play.fails, prefix=AS_PID_1),
     "hangs as PID 1": Case(Play.hangs, LEASE_S, standby=False, prefix=AS_PID_1),
     "TERM as PID 1": Case(Play.term, prefix=AS_PID_1),

@@ -29,6 +29,7 @@ import subprocess
 import sys
 import tempfile
 import threading
+import time
 from collections.abc import Callable, Iterator
 
 from cases import CORES
@@ -43,6 +44,7 @@ from support.skips import SKIPPED, may_skip, skip
 REDIS = shutil.which("redis-check-rdb")  # Debian's redis-server is a link to this program, in a package that would start a server
 AT_ONCE = 32  # the cases mostly wait for a lease
 STARTING = threading.Semaphore(2 * CORES)  # more starts at once would delay the renewals of the others
+OUTAGE_S = 30  # twice the default lease. No process may exit in it
 PLANNED = ("TERM", "resign")
 # The standby leads only after a release. A leader that has resigned campaigns again after the retry period. Other faults get the default lease.
 PLANNED_TIMES = {"LEASEHOLD_LEASE_DURATION": "10m", "LEASEHOLD_RENEW_INTERVAL": "2s", "LEASEHOLD_RETRY_PERIOD": "10s"}
@@ -237,12 +239,14 @@ class Play(World):
                   "outage": lambda: self.fault(action="refuse", code=503, token="first"),
                   "freeze": lambda: self.first.send_signal(signal.SIGSTOP)}
         faults[self.case.fault]()
+        outage_ends_at = time.monotonic() + (OUTAGE_S if self.case.fault == "outage" else 0)
         self.sees("second opens")
         self.send(USUAL)
         self.sees("second begins")
 
         self.first.send_signal(signal.SIGCONT)
         self.sees("first closes")
+        time.sleep(max(0, outage_ends_at - time.monotonic()))
         self.request("DELETE", "/leasehold/faults")
         (self.folder / "gate").touch()
         self.drains()

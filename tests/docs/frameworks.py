@@ -8,7 +8,9 @@ import signal
 import subprocess
 import tempfile
 import textwrap
+import time
 
+import pytest
 from compilers import frameworks
 from e2e.bindings import LIBRARY
 from e2e.cli_world import BUILD, PATIENCE, World
@@ -17,6 +19,7 @@ from run import ROOT, fences_of
 from support.process import kill_at_one_blow, tree_of, wait_for
 
 PAGE = ROOT / "docs/python.md"
+OUTAGE_S = 30  # twice the default lease
 SMALLEST, DAEMON = 'print("a report with', "lead\n\nThread("  # words of two recipes
 CLOSED_AT_ONCE = """
 import threading, time
@@ -162,6 +165,20 @@ class Application(World):
         self.ends("second", second)
         self.assertEqual(self.holder(), "", self.log("second"))
 
+    def survives_an_outage(self, *arguments: str) -> None:
+        """With the default times, the work stops before the library would end the process."""
+        self.environment = {name: value for name, value in self.environment.items() if name not in self.times_as_variables()}
+        process = self.start("first", *arguments)
+        self.works("first")
+        self.fault(action="hang")
+        time.sleep(OUTAGE_S)
+        self.assertIsNone(process.poll(), self.log("first"))
+
+        self.request("DELETE", "/leasehold/faults")
+        self.works("first", terms=2)
+        self.ends("first", process)
+        self.assertNotIn("exit-if-late", self.log("first"))
+
 
 class APScheduler(Application):
     group = "reports"
@@ -183,9 +200,17 @@ class APScheduler(Application):
         self.assertIn("a late job has raised TermEnded", self.log("main"))
         self.ends("main", process)
 
-    def test_tasks_of_flask(self) -> None:
+    def write_flask(self) -> None:
         copy = textwrap.indent("globals().update(token=term.token)  # tells the terms apart\n" + recipe("get_jobs"), "    ")
         self.write("main.py", FLASK + re.sub(r".*add_job.*\n", copy, recipe("BackgroundScheduler")))
+
+    @pytest.mark.timed
+    def test_flask_in_an_outage(self) -> None:
+        self.write_flask()
+        self.survives_an_outage("main.py")
+
+    def test_tasks_of_flask(self) -> None:
+        self.write_flask()
         self.whole_life("main.py")
         self.assertRegex(self.log("second"), r"a task with token \d+!")
 
@@ -257,6 +282,14 @@ class Celery(Application):
 
     def test_gevent(self) -> None:
         self.whole_life(*self.WORKER, "gevent")
+
+    @pytest.mark.timed
+    def test_prefork_in_an_outage(self) -> None:
+        self.survives_an_outage(*self.WORKER, "prefork")
+
+    @pytest.mark.timed
+    def test_gevent_in_an_outage(self) -> None:
+        self.survives_an_outage(*self.WORKER, "gevent")
 
     def test_fork_during_a_term(self) -> None:
         worker = self.start("worker", *self.WORKER, "prefork")

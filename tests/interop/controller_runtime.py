@@ -1,6 +1,7 @@
 """The manager of docs/go.md, with the real controller-runtime on the real server. A reconciler signs a ConfigMap, and stamps while it runs."""
 import os
 import subprocess
+import time
 import urllib.request
 
 import pytest
@@ -14,6 +15,7 @@ from support.proxy import Proxy
 from support.server import free_port
 
 CONFIGMAPS = f"/api/v1/namespaces/{NAMESPACE}/configmaps"
+OUTAGE_S = 30  # twice the default lease
 NEVER_EXPIRES = {"LEASEHOLD_LEASE_DURATION": "10m"}  # so only a release lets another candidate lead
 
 
@@ -80,6 +82,8 @@ class TestManager:
         self.reconciles(a, term=1)
         b = self.standby("b")
         self.proxy.hang()
+        time.sleep(OUTAGE_S)
+        assert a.alive(), a.tell()
         self.reconciles(b, term=1)
 
         self.proxy.heal()
