@@ -5,12 +5,14 @@ import pathlib
 import re
 import subprocess
 import tempfile
+import time
 
 import pytest
 from compilers import Missing, build
 from e2e.bindings import LIBRARY
 from e2e.cli_world import PATIENCE, World
 from programs import CRATE, PLAYED, Program, find
+from run import ROOT
 from support.process import wait_for
 
 IDLE_WITH_PERIOD = r"leasehold_service_idle\((\w+), ([1-9]\w*)\)"
@@ -21,10 +23,21 @@ BLOCKING_WORK = """println!("a step begins");
     if !term.is_valid() { std::process::exit(3) }
     while term.is_valid() { std::thread::sleep(Duration::from_millis(20)) }
     std::thread::sleep(Duration::from_millis(300))"""
+# A queue without messages. Its last wait begins just when the term ends.
+EMPTY_QUEUE = """
+import contextlib, time, types, leasehold
+def receive(timeout):
+    while service.group("reports").is_leading(): time.sleep(0.01)
+    time.sleep(timeout)
+def open_queue(): return contextlib.nullcontext(types.SimpleNamespace(receive=receive))
+BLOCK
+with leasehold.Service() as service:
+    service.lead("reports", lambda term: (print("reports: leading", flush=True), consume(term)))
+"""
 
 
 class Changed(World):
-    def start(self, program: Program) -> subprocess.Popen[bytes]:
+    def start(self, program: Program, times: dict[str, str] | None = None) -> subprocess.Popen[bytes]:
         try:
             command = build(program, pathlib.Path(tempfile.mkdtemp(dir=self.folder), "program"))
         except Missing as missing:
@@ -32,7 +45,8 @@ class Changed(World):
 
         with open(self.folder / "output", "w") as output:
             return self.spawn(*command, cwd=self.folder, stdout=output, stderr=output,
-                              env={**self.environment, **self.times_as_variables(), "LD_LIBRARY_PATH": str(LIBRARY)})
+                              env={**self.environment, **(times or self.times_as_variables()), "LD_LIBRARY_PATH": str(LIBRARY),
+                                   "PYTHONPATH": str(ROOT / "bindings/python/src"), "PYTHONDONTWRITEBYTECODE": "1"})
 
     def output(self) -> str:
         return (self.folder / "output").read_text()
@@ -56,6 +70,24 @@ class Changed(World):
         self.start(Program("docs/members.md", "leasehold_roster_open", "c"))
         for resource in ("leases", "pods"):
             wait_for(lambda resource=resource: re.search(f"forbids .*{resource}", self.output()), lambda: f"a warning in {self.output()!r}")
+
+    def survives_outages_with_a_short_lease(self, program: Program, outages: int) -> None:
+        self.start_dev()
+        process = self.start(program, {"LEASEHOLD_LEASE_DURATION": "2s"})
+        for terms in range(1, outages + 1):
+            wait_for(lambda terms=terms: self.output().count(": leading") >= terms, self.output)
+            self.fault(action="refuse", code=503)
+            time.sleep(2.3)
+            self.assertIsNone(process.poll(), self.output())
+            self.request("DELETE", "/leasehold/faults")
+
+    @pytest.mark.timed
+    def test_c_for_members_with_a_short_lease(self) -> None:
+        self.survives_outages_with_a_short_lease(Program("docs/members.md", "leasehold_roster_open", "c"), outages=3)
+
+    @pytest.mark.timed
+    def test_consumer_with_a_short_lease(self) -> None:
+        self.survives_outages_with_a_short_lease(Program("docs/consumers.md", "None:\n    with open_queue", "python", frame=EMPTY_QUEUE), outages=1)
 
     def test_rust_example_makes_up_for_no_tick_after_its_term(self) -> None:
         self.start_dev()

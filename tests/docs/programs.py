@@ -174,7 +174,7 @@ PLAYED = [
     Program("docs/c.md", '"smallest"', "c", C_OBEYS, group="smallest", cases=FIRST),
     Program("docs/c.md", "void step(", "c", frame=C_LOOP),
     Program("docs/c.md", "work_start", "c", frame=C_CHILD),
-    Program("docs/members.md", "leasehold_roster_open", "c", step_after(r"while .*\{", " STEP;"), group="checks"),
+    Program("docs/members.md", "leasehold_roster_open", "c", step_after(r"leasehold_members \*members;", " STEP;"), group="checks"),
     Program("include/leasehold/leasehold.h", "", "c", WRITE + (("leasehold_options [*]o", r"int main(void) { \g<0>"),),
             "#include <leasehold/leasehold.h>\n#define die(why) abort()\nBLOCK }"),
     Program("examples/only_one_works.c", "", "c", step(r'printf\("work.*\)'), arguments=ENDLESS),
