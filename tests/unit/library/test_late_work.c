@@ -12,6 +12,7 @@
 
 #include <cmocka.h>
 
+#include "settings/options.h"
 #include "world.h"
 
 enum { PATIENCE_MS = 60000, SURVIVAL_MS = 1500, EXIT_SPARED = 0, EXIT_WRONG = 3, EXIT_LATE = 75 };
@@ -35,6 +36,7 @@ static int close_world(void **state)
 struct program {
     void (*begin)(leasehold_service *s); /* is called when the process leads */
     const char *option;                  /* is set to `no` */
+    bool is_command;                     /* as `leasehold run` and `sidecar` */
     int status;
     char printed[1024];
 };
@@ -55,6 +57,7 @@ static _Noreturn void play(const struct program *p)
     setenv("CMOCKA_TEST_ABORT", "1", 1); /* an assertion that fails here must not go on to the tests that follow */
     assert_int_equal(leasehold_options_set(o, "stop-timeout", "100ms"), 0);
     assert_true(!p->option || leasehold_options_set(o, p->option, "no") == 0);
+    o->traits.always_reports = p->is_command;
     assert_int_equal(leasehold_service_open(&s, o), 0);
     assert_int_equal(leasehold_group_open(&g, s, "demo", LEASEHOLD_CANDIDATE, NULL), 0);
     assert_int_equal(leasehold_service_start_thread(s), 0);
@@ -185,6 +188,7 @@ int main(void)
         PROGRAM("an_event_loop_ends_the_polling", .begin = polls_and_then_runs, .status = EXIT_LATE),
         PROGRAM("a_plugin_that_polls_is_spared", .begin = polls, .status = EXIT_SPARED),
         PROGRAM("a_program_that_reads_no_events_is_spared", .begin = reads_nothing, .status = EXIT_SPARED),
+        PROGRAM("a_command_is_spared", .begin = reads_events, .is_command = true, .status = EXIT_SPARED),
         PROGRAM("the_option_turns_it_off", .begin = reads_events, .option = "exit-if-late", .status = EXIT_SPARED),
         PROGRAM("a_program_that_need_not_report_is_spared", .begin = reads_events, .option = "confirm-stop", .status = EXIT_SPARED),
     };
