@@ -82,6 +82,7 @@ struct keeper_term {
     enum supervisor_reason reason; /* from the elector's newest STOP or MUST_KILL */
     int64_t hook_until;            /* in state HOOKING: when CMD gets the stop signal at the latest */
     int64_t grace_ns;              /* of a planned stop: the drain timeout, or the time of a probe that has failed */
+    int64_t drain_at;              /* after an outage has stopped the work: a renewal moves grace_at to this time; 0: none has */
     bool withholds_signal;         /* the stop signal is due, but would only kill a CMD that is starting */
     int64_t signalled_at;          /* when CMD got the stop signal; 0: not yet */
     int64_t ended_at;              /* when CMD has ended, if it has left processes behind */
@@ -195,8 +196,11 @@ bool keeper_signal_cuts_start(const struct keeper *k, int signal, int64_t now);
 /* Sends the stop signal that was withheld, and begins another grace period. */
 void keeper_end_withholding(struct keeper *k, int64_t now);
 
-/* While a job's background processes finish, sets finishes_until and the grace period after it. Neither ever moves later. */
+/* While a job's background processes finish, sets finishes_until and the grace period after it. Neither moves later. */
 void keeper_background_on_event(struct keeper *k, enum keeper_event event, int64_t now);
+
+/* Call this when a renewal has prolonged the grace period after an outage. Moves finishes_until with it. */
+void keeper_background_on_renewal(struct keeper *k);
 
 /* Shortens that time if only daemons are left. No event shows that a process has become one, so call this in each turn of the loop. */
 void keeper_background_look(struct keeper *k);

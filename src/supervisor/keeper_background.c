@@ -75,6 +75,12 @@ void keeper_background_on_event(struct keeper *k, enum keeper_event event, int64
         k->term.is_hurried = true;
 }
 
+void keeper_background_on_renewal(struct keeper *k)
+{
+    if (is_finishing(k) && !k->asked)
+        k->term.finishes_until = time_max(k->term.finishes_until, k->grace_at - k->options->stop_timeout_ns);
+}
+
 void keeper_background_look(struct keeper *k)
 {
     if (is_finishing(k) && !leftovers_has_background(&k->leftovers))

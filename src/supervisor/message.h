@@ -76,7 +76,7 @@ enum supervisor_message_kind {
 };
 
 enum supervisor_stop {
-    SUPERVISOR_STOP_LOSS = 0, /* the lease cannot be kept; the grace period is --stop-timeout, or less if kill_at is nearer */
+    SUPERVISOR_STOP_LOSS = 0, /* the term is over; the grace period is --stop-timeout, until a DEADLINE makes it --drain-timeout */
     SUPERVISOR_STOP_REQUEST,  /* resign, transfer, close: the lease is kept until work has stopped; the grace period is --drain-timeout */
     SUPERVISOR_STOPS
 };

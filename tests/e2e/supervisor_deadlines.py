@@ -62,10 +62,10 @@ def by_handover(run, kill_at, _):
 
 
 def by_late_renewal(run, kill_at, _):
-    """After a loss, the deadline no longer moves."""
-    run.lead(kill_at)
+    """The server is back while the worker stops."""
+    run.lead(run.now + S)
     run.send("loss")
-    run.send("deadline", kill_at + 60 * S)
+    run.send("deadline", kill_at, run.now)
     run.settle()
 
 
@@ -166,6 +166,25 @@ def test_the_time_to_stop_ends(order, time_to_stop):
         run.settle()
         assert_dies_at(run, run.now + time_to_stop)
         run.hears("killed")
+
+
+@pytest.mark.parametrize("handover_s", [0, 2], ids=["outage", "handover_and_outage"])
+def test_renewals_give_a_stop_the_drain_timeout(handover_s):
+    """It counts from the stop signal. Each renewal repeats the end of the term, which must not shorten the time again."""
+    with Puppet() as run:
+        signalled_at, stop_at = run.now, run.now + handover_s * S
+        run.lead(stop_at + STOP_TIMEOUT)
+        if handover_s:
+            run.send("handover")
+            run.settle()
+            run.move_to(stop_at)
+        run.send("loss")
+        run.settle()
+        for lease_s in (60, 61):
+            run.move_to(run.now + S)
+            run.send("deadline", run.now + lease_s * S, stop_at)
+            run.settle()
+        assert_dies_at(run, signalled_at + DRAIN_TIMEOUT)
 
 
 def test_no_timer_outlasts_its_term():

@@ -335,6 +335,15 @@ def test_a_helper_that_ignores_term_too_keeps_the_drain_timeout():
         run.hears("killed")
 
 
+def test_a_renewal_does_not_delay_the_kill_after_a_crash():
+    with script("(trap '' TERM; : >ready; exec sleep 600) & " + AFTER_READY) as run:
+        run.hears("exited")
+        run.send("deadline", run.now + 10 * 3600 * S)
+        run.settle()
+        run.move_to(run.now + STOP_TIMEOUT)
+        run.hears("ended")
+
+
 # ---- jobs ----
 
 @pytest.mark.parametrize("status", [0, 3])
@@ -479,6 +488,14 @@ def test_an_early_cut_in_a_planned_stop_is_no_success(stop, is_cut, status):
         run.send("done")
         run.wait("the end of the run", lambda: run.process.poll() is not None)
         assert run.process.returncode == status, f"status {run.process.returncode}: {run.log()}"
+
+
+def test_a_renewal_after_an_outage_leaves_the_drain_timeout_until_the_kill():
+    with finishing() as run:
+        run.send("loss", run.now + 4 * S)
+        run.send("deadline", run.now + 60 * S)
+        run.settle()
+        assert_stop_begins_at(run, run.now + DRAIN_TIMEOUT - STOP_TIMEOUT)
 
 
 def test_a_daemon_gets_none_of_the_time_to_finish():

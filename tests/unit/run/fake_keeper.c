@@ -120,6 +120,7 @@ static void fork_cmd(struct fake_keeper *k, const struct supervisor_message *m)
     k->stop_at = m->stop_at_boot_ns > 0 ? m->stop_at_boot_ns : INT64_MAX;
     k->latest_exec = time_min(k->kill_at - SUPERVISOR_KILL_LEAD_NS, m->latest_start_boot_ns > 0 ? m->latest_start_boot_ns : INT64_MAX);
     k->grace_at = INT64_MAX;
+    k->drain_at = 0;
     k->outcome = SUPERVISOR_OUTCOME_NONE;
     k->reason = SUPERVISOR_REASON_NONE;
     k->wait_status = 0;
@@ -187,13 +188,16 @@ static void send_answers(struct fake_keeper *k, unsigned orders)
 static void set_grace(struct fake_keeper *k, unsigned orders, enum keeper_event event)
 {
     const struct supervisor_options *o = k->options;
+    int64_t drain_ns = k->probe_grace_ns > 0 ? k->probe_grace_ns : o->drain_timeout_ns;
     bool is_outage = event == KEEPER_TERM_OVER || (event == KEEPER_LOSS && k->reason == SUPERVISOR_REASON_RENEW_DEADLINE);
     if (orders & KEEPER_GRACE_LEAST)
         k->grace_at = time_max(k->grace_at, k->now_ns + SUPERVISOR_AFTER_HOOK_NS);
+    if ((orders & KEEPER_GRACE_STOP) && event != KEEPER_CMD_EXITED && k->drain_at == 0)
+        k->drain_at = time_min(k->grace_at, k->now_ns + drain_ns);
     if (orders & KEEPER_GRACE_STOP)
         give_grace(k, time_max(supervisor_stop_grace_ns(o, k->asked, o->warm && !k->had_turn), is_outage ? o->outage_timeout_ns : 0));
     if (orders & KEEPER_GRACE_DRAIN)
-        give_grace(k, k->probe_grace_ns > 0 ? k->probe_grace_ns : o->drain_timeout_ns);
+        give_grace(k, drain_ns);
     if (orders & KEEPER_GRACE_PAUSE)
         give_grace(k, o->pause_limit_ns);
     if (orders & KEEPER_GRACE_RELEASE)
@@ -262,7 +266,7 @@ static void on_start(struct fake_keeper *k, const struct supervisor_message *m)
 
 static void on_deadline(struct fake_keeper *k, int64_t kill_at, int64_t stop_at)
 {
-    bool shrink_only = k->lost || keeper_states_is_killing(k->state);
+    bool shrink_only = keeper_states_is_killing(k->state);
     if (keeper_states_is_cleaning(k->state) || k->is_survivor)
         return;
 
@@ -270,6 +274,14 @@ static void on_deadline(struct fake_keeper *k, int64_t kill_at, int64_t stop_at)
         set_kill_at(k, kill_at);
     if (stop_at > 0 && (!shrink_only || stop_at < k->stop_at))
         k->stop_at = stop_at;
+}
+
+static void on_renewal(struct fake_keeper *k, const struct supervisor_message *m)
+{
+    bool is_in_stop = k->drain_at != 0 && keeper_states_has_deadline(k->state);
+    if (is_in_stop && m->kill_at_boot_ns > k->kill_at)
+        k->grace_at = time_max(k->grace_at, k->drain_at);
+    on_deadline(k, m->kill_at_boot_ns, is_in_stop ? INT64_MAX : m->stop_at_boot_ns);
 }
 
 static void on_turn(struct fake_keeper *k, const struct supervisor_message *m)
@@ -330,7 +342,7 @@ static void on_message_for_work(struct fake_keeper *k, const struct supervisor_m
         break;
     case SUPERVISOR_DEADLINE:
         if (k->state != KEEPER_PAUSED && (k->had_turn || !k->options->warm))
-            on_deadline(k, m->kill_at_boot_ns, m->stop_at_boot_ns);
+            on_renewal(k, m);
         check_reach(k);
         break;
     case SUPERVISOR_HAS_STARTED: /* these programs have a handler, so their signal is never withheld */

@@ -71,7 +71,7 @@ struct fake_keeper {
     struct supervisor_start start;
     struct supervisor_message turn;
     uint64_t term, spent_term;
-    int64_t latest_exec, kill_at, stop_at, try_at, grace_at, hook_until;
+    int64_t latest_exec, kill_at, stop_at, try_at, grace_at, drain_at, hook_until;
     int64_t probe_grace_ns; /* of the probe that has failed, which ends the run; 0: none */
 
     bool executed, cleans, lost, asked, has_result, has_reported_refusal, elector_done;
