@@ -175,6 +175,7 @@ static void put_election(struct out *o, const struct election *e)
     put(o, e->term.reason);
     put(o, e->goal);
     put_end(o, e->term.restore_by_ns);
+    put_end(o, e->term.renew_until_ns);
     put(o, e->leaving.hold_off_ns);
     put_end(o, e->leaving.settle_until_ns);
     put_name(o, (uint64_t)e->leader[0], o->identity);

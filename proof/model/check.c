@@ -41,12 +41,39 @@ static bool go_on(const struct model_settings *set, struct model_state *s, model
     return true;
 }
 
+/* Freezes the first leader until its term is over. The search thaws it, and so spends all its ticks and faults on the stop. */
+static void miss_deadline(const struct model_settings *set, struct model_state *s)
+{
+    struct model_settings endless = *set;
+    model_verdict broken = NULL;
+    endless.horizon = STEPS_MAX;
+    while (!somebody_leads(set, s))
+        BUG_UNLESS(go_on(&endless, s, &broken) && !broken);
+
+    int who = 0;
+    while (!s->process[who].work.running)
+        who++;
+    s->process[who].frozen = true;
+
+    while (model_clock(set, s, who) < s->process[who].e.term.stop_at.boot_ns) {
+        struct model_move moves[MODEL_MOVES_MAX];
+        int count = model_moves(&endless, s, moves), kept = 0;
+        bool random;
+        for (int i = 0; i < count; i++)
+            if (moves[i].kind != MOVE_THAW)
+                moves[kept++] = moves[i];
+        BUG_UNLESS(!model_apply(&endless, s, fair(moves, kept), &random));
+    }
+}
+
 void model_begin(const struct model_settings *set, struct model_state *s)
 {
     model_verdict broken = NULL;
     model_first(set, s);
     while (set->outlive && !s->record.mark.heir[0] && !broken)
         BUG_UNLESS(go_on(set, s, &broken));
+    if (set->stopping)
+        miss_deadline(set, s);
     s->first_tick = s->tick;
     for (int i = 0; i < set->candidates; i++)
         s->process[i].cut = set->cut_off && s->process[i].work.running;

@@ -14,7 +14,7 @@ static const char usage[] = "usage: leasehold-model [--candidates N] [--horizon 
                             "resign,delete,shorten,lengthen,clear,restore,deploy,cut,name,withdraw,note]\n"
                             "                       [--same-identity] [--mixed] [--slow] "
                             "[--outlive] [--plain] [--evidence] [--cut-off] [--lengthen] [--local-lock] [--skew] [--jitter] [--authors] "
-                            "[--grown] [--loading] [--distinct] [--states-max N] [--states-min N]\n"
+                            "[--grown] [--loading] [--stopping] [--distinct] [--states-max N] [--states-min N]\n"
                             "A tick is half a second. A kind of fault in the menu may happen --faults times, all kinds together as often;\n"
                             "with a 1 after its name, as in cut1, it may happen once;\n"
                             "--mixed: the last one's lease is twice as long as the others';\n"
@@ -25,6 +25,7 @@ static const char usage[] = "usage: leasehold-model [--candidates N] [--horizon 
                             "--lengthen: with --outlive, the server was slow, so terms begin with a lease that is 2 s longer;\n"
                             "--grown: the lease has grown by 2 s, so that the work has longer to stop;\n"
                             "--loading: the program of each candidate is still loading, as with --warm;\n"
+                            "--stopping: the search begins at the renew deadline of a leader that was frozen;\n"
                             "--authors: the server says who wrote the record, as metadata.managedFields does;\n"
                             "--distinct: two states are two also where only the names of alike candidates have changed places;\n"
                             "exit code 0: nothing broken; 1: something is, with the moves that lead there; 2: bad usage or no memory;\n"
@@ -50,6 +51,7 @@ static struct election_settings small_settings(bool skew, bool jitter)
         .retry_period_ns = 1000 * ms,
         .kill_margin_ns = 500 * ms,
         .stop_timeout_ns = skew ? 900 * ms : 1000 * ms,
+        .stop_renewal_ns = 2000 * ms,
         .foreign_lease_ns = 4000 * ms,
         .stamp_unit_us = 1,
         .rate_error_ppm = skew ? 200000 : 0,
@@ -147,6 +149,8 @@ static bool take(int argc, char **argv, struct run *run)
             run->grown = true;
         } else if (strcmp(argv[i], "--loading") == 0) {
             run->loading = true;
+        } else if (strcmp(argv[i], "--stopping") == 0) {
+            run->set.stopping = true;
         } else if (strcmp(argv[i], "--slow") == 0) {
             run->set.slow = true;
         } else if (strcmp(argv[i], "--skew") == 0) {

@@ -108,6 +108,7 @@ struct model_settings {
     bool plain;         /* with outlive: the last candidate lacks that option */
     bool evidence;      /* withdrawals shorten the long wait, see evidence.c */
     bool cut_off;       /* the first leader has one heir, and is cut off from the server for ever */
+    bool stopping;      /* the search begins with a leader that was frozen until the end of its term */
     bool skew;          /* the clock of the first candidate runs at another rate than the others, as far as the settings allow */
     uint64_t states_max;
     struct election_settings election;

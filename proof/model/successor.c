@@ -377,16 +377,29 @@ static model_verdict check_exclusive(const struct model_settings *set, const str
     return workers > 1 ? "two workers run at once" : NULL;
 }
 
-/* An heir that receives the record now waits for the short lease in it. */
+/* An heir that receives the record now waits for the short lease in it. Without heirs, that lease has begun with the write. */
 static model_verdict check_covered(const struct model_settings *set, const struct model_state *s)
 {
     for (int i = 0; i < set->candidates; i++) {
         const struct model_process *p = &s->process[i];
         bool holds_lock = p->work.running && s->writer && s->writer == p->e.nonce;
-        if (holds_lock && p->work.kill_ns - model_clock(set, s, i) > s->writer_ms * NS_PER_MS)
+        int64_t age_ns = set->stopping && !s->record.mark.heir[0] ? (s->tick - s->applied_tick) * MODEL_TICK_NS : 0;
+        if (holds_lock && p->work.kill_ns - model_clock(set, s, i) + age_ns > s->writer_ms * NS_PER_MS)
             return "a worker may run for longer than the lease in its record";
     }
     return NULL;
+}
+
+/* Rule "renewed stop". */
+static model_verdict check_stop(const struct model_process *p)
+{
+    const struct election *e = &p->e;
+    if (!p->alive || !p->work.running || !p->work.stopping)
+        return NULL;
+    if (e->state == ELECTION_LEADER)
+        return "a term goes on although its work was asked to stop";
+    int64_t latest_ns = e->term.stop_at.boot_ns + e->settings.stop_renewal_ns + election_settings_slow_lease_ns(&e->settings);
+    return p->work.kill_ns > latest_ns ? "hung work keeps the lock beyond the limit" : NULL;
 }
 
 model_verdict model_apply(const struct model_settings *set, struct model_state *s, struct model_move move, bool *ret_random)
@@ -407,7 +420,9 @@ model_verdict model_apply(const struct model_settings *set, struct model_state *
         broken = operator_check_waits(set, s);
     if (!broken)
         broken = evidence_check(set, s);
-    if (!broken && set->lengthen)
+    if (!broken)
+        broken = check_stop(&s->process[move.who]);
+    if (!broken && (set->lengthen || set->stopping))
         broken = check_covered(set, s);
     return broken ? broken : check_exclusive(set, s);
 }

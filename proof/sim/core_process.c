@@ -215,7 +215,7 @@ static void order_work(struct world *w, int who)
     }
     if (u->extended) {
         f.kind = FACT_EXTENDED;
-        f.flag = c->overdue && c->published.term == u->term && !u->started_leading;
+        f.flag = c->overdue && c->published.term == u->term && !u->started_leading && u->stop_at.boot_ns > c->published.stop_at.boot_ns;
         world_report(w, 0, &f);
         publish_extension(w, who, &order);
     }

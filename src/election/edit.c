@@ -80,7 +80,7 @@ bool edit_hides_nothing(const struct election *e, const struct record *r, const 
 
     /* Each write of a candidate changes the renew time, and an operator who changes it back becomes its author. */
     bool has_same_time = r->renew_us == e->observed.record.renew_us && edit_by_leasehold(e, version);
-    bool is_our_term = term_renews(e) && e->writes.ours;
+    bool is_our_term = term_runs(e) && e->writes.ours;
     return version->previous == known->resource_version || has_same_time || is_our_term;
 }
 

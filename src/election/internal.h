@@ -5,10 +5,22 @@
 #define ELECTION_INTERNALS
 #include "election/election.h"
 
-/* Returns true while the lease must be renewed. */
-static inline bool term_renews(const struct election *e)
+/* Returns true until the term reaches stop_at, or its lock is lost. */
+static inline bool term_runs(const struct election *e)
 {
     return e->state == ELECTION_LEADER || e->state == ELECTION_FINISHING;
+}
+
+/* Returns true while the lease must be renewed: for a term that runs, or for its work to stop. */
+static inline bool term_renews(const struct election *e)
+{
+    return term_runs(e) || election_renews_stop(e);
+}
+
+/* While term_renews(): returns the time by which the next renewal must be acknowledged. */
+static inline leasehold_time term_renew_by(const struct election *e)
+{
+    return term_runs(e) ? e->term.stop_at : e->term.kill_at;
 }
 
 /* Returns true when the last answer said that the lock object does not exist. */
@@ -147,6 +159,8 @@ void term_extend(struct election *e, leasehold_time since, struct election_updat
 void term_missed(struct election *e, leasehold_time now, bool watched, struct election_update *update);
 /* Ends the term now: its work must stop. */
 void term_end(struct election *e, leasehold_time now, enum election_reason reason, struct election_update *update);
+/* Ends the renewals of a stop if they may not go on, see election_renews_stop(). Call it before and after each event. */
+void term_limit_stop(struct election *e, leasehold_time now);
 /* Asks to resign or to close. */
 void term_leave(struct election *e, leasehold_time now, enum election_goal goal, struct election_update *update);
 /* The server answers again, and still has the record of our last term. Releases it if we do not want to lead now. */

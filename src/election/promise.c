@@ -55,7 +55,7 @@ static void hear(struct election *e, const struct election_event *event, struct 
 {
     struct outlive *o = &e->outlive;
     const uint64_t *heirs = e->observed.record.mark.heir;
-    bool holds_lock = term_renews(e) && e->writes.ours;
+    bool holds_lock = term_runs(e) && e->writes.ours;
     bool has_heirs = heirs[0] && o->named[0];
     if (!holds_lock || !has_heirs || !is_heir(e, event->nonce))
         return;

@@ -89,6 +89,10 @@ static int64_t next_write_at(const struct election *e, leasehold_time now, enum 
         at = e->writes.ours ? renew_at(e) : NOW; /* our record has vanished: restore it */
         *purpose = ELECTION_RENEW;
         break;
+    case ELECTION_STOPPING:
+        at = election_renews_stop(e) ? renew_at(e) : LEASEHOLD_NEVER;
+        *purpose = ELECTION_RENEW;
+        break;
     case ELECTION_PAUSED:
         /* If nothing proves that the record is ours, another candidate may have led. Then its work must have ended before ours continues.
          */
@@ -162,7 +166,7 @@ static int64_t give_up_at(const struct election *e)
 static int64_t next_change_at(const struct election *e, leasehold_time now)
 {
     int64_t at = LEASEHOLD_NEVER;
-    if (term_renews(e))
+    if (term_runs(e))
         at = e->writes.ours ? e->term.stop_at.boot_ns : time_min(e->term.stop_at.boot_ns, e->term.restore_by_ns);
     else if (e->leader[0]) /* a reported leader stays the leader until its lease expires */
         at = reached_by_all_at(e->observed.wait_until, now);
@@ -227,7 +231,7 @@ int64_t election_deadline(const struct election *e)
 int64_t election_leeway(const struct election *e)
 {
     /* Groups in a shared object renew together in one write anyway. */
-    bool renews_alone = term_renews(e) && e->writes.ours && !e->settings.shared_object;
+    bool renews_alone = term_runs(e) && e->writes.ours && !e->settings.shared_object;
     bool only_renewal = renews_alone && e->deadline_ns == time_max(renew_at(e), e->requests.write_after_ns);
     return only_renewal ? e->settings.renew_interval_ns / RENEWALS_LEEWAY : 0;
 }

@@ -15,6 +15,7 @@ struct election_settings election_settings_default(void)
         .renew_deadline_ns = 10 * NS_PER_S,
         .retry_period_ns = 2 * NS_PER_S,
         .kill_margin_ns = 500 * NS_PER_MS,
+        .stop_renewal_ns = ELECTION_DRAIN_USUAL_S * NS_PER_S,
         .foreign_lease_ns = 60 * NS_PER_S,
         .slow_lease_ns = 15 * NS_PER_S,
         .stamp_unit_us = 1,

@@ -25,7 +25,7 @@ void slow_adapt(struct election *e, leasehold_time now, const struct election_ev
     bool wants_term = is_free && (e->state == ELECTION_CANDIDATE || e->state == ELECTION_PAUSED);
     int64_t limit_ns = election_settings_slowest_answer_ns(&usual);
     bool is_slow = e->requests.was_late || e->requests.failures > 0 || e->requests.round_trip_ns > limit_ns;
-    if (!term_renews(e))
+    if (!term_runs(e))
         e->settings = wants_term && is_slow ? slow : usual;
     else if (event->kind == ELECTION_WRITTEN && !update->started_leading && e->requests.round_trip_ns <= limit_ns / 2)
         e->settings = usual;

@@ -21,11 +21,17 @@ void state_change(struct election *e, enum election_state next)
 {
     BUG_UNLESS(next_states[e->state] & TO(next));
     e->state = next;
+    e->term.renew_until_ns = 0;
 }
 
 bool election_has_work(const struct election *e)
 {
-    return term_renews(e) || e->state == ELECTION_STOPPING || e->state == ELECTION_PAUSED;
+    return term_runs(e) || e->state == ELECTION_STOPPING || e->state == ELECTION_PAUSED;
+}
+
+bool election_renews_stop(const struct election *e)
+{
+    return e->term.renew_until_ns != 0;
 }
 
 /* Rules "count from the send" and "dead before expiry": the leader's time starts when it sent its write. */
@@ -50,6 +56,16 @@ void term_extend(struct election *e, leasehold_time since, struct election_updat
     update->extended = true;
 }
 
+/* Rule "renewed stop": the work gets more time to stop, but the term stays over. Promises may have moved kill_at further already. */
+static void extend_stop(struct election *e, leasehold_time sent, struct election_update *update)
+{
+    leasehold_time kill_at = time_after(sent, election_settings_kill_ns(&e->settings));
+    if (kill_at.boot_ns <= e->term.kill_at.boot_ns)
+        return;
+    e->term.kill_at = kill_at;
+    update->extended = true;
+}
+
 void term_renewed(struct election *e, leasehold_time now, struct election_update *update)
 {
     struct election_own_write *w = &e->writes.acknowledged;
@@ -63,8 +79,10 @@ void term_renewed(struct election *e, leasehold_time now, struct election_update
         e->requests.was_late = e->requests.was_late || is_meant_to_start;
         return;
     }
-    if (term_renews(e)) {
+    if (term_runs(e)) {
         term_extend(e, w->sent, update);
+    } else if (election_renews_stop(e)) {
+        extend_stop(e, w->sent, update);
     } else if (campaigns && acquired && is_fresh(e, now, w->sent)) {
         state_change(e, ELECTION_LEADER);
         lead_from(e, w->sent);
@@ -82,12 +100,12 @@ void term_renewed(struct election *e, leasehold_time now, struct election_update
         update->token = e->term.token;
     }
 
-    bool is_late = !term_renews(e) && is_meant_to_start;
+    bool is_late = !term_runs(e) && is_meant_to_start;
     if (is_late && e->requests.was_late)
         update->warning = ELECTION_WARNING_TOO_SLOW;
     if ((update->started_leading || update->resumed) && e->settings.added_lease_ns)
         update->warning = ELECTION_WARNING_LENGTHENED;
-    e->requests.was_late = !term_renews(e) && (is_late || e->requests.was_late);
+    e->requests.was_late = !term_runs(e) && (is_late || e->requests.was_late);
 }
 
 static void stop(struct election *e, enum election_state next, enum election_reason reason, struct election_update *update)
@@ -100,13 +118,22 @@ static void stop(struct election *e, enum election_state next, enum election_rea
 void term_end(struct election *e, leasehold_time now, enum election_reason reason, struct election_update *update)
 {
     stop(e, ELECTION_STOPPING, reason, update);
-    if (reason != ELECTION_REASON_LOST)
+    if (reason != ELECTION_REASON_LOST) {
+        e->term.renew_until_ns = time_sum(time_min(e->term.stop_at.boot_ns, now.boot_ns), e->settings.stop_renewal_ns);
         return;
+    }
 
     /* Another candidate may already lead. So the work gets no time to stop: it is killed now. */
     e->term.stop_at = time_earlier(e->term.stop_at, now);
     e->term.kill_at = time_earlier(e->term.kill_at, now);
     update->must_kill = true;
+}
+
+void term_limit_stop(struct election *e, leasehold_time now)
+{
+    bool is_over = time_reached_by_any(now, e->term.kill_at) || now.boot_ns >= e->term.renew_until_ns;
+    if (is_over || !e->writes.ours)
+        e->term.renew_until_ns = 0;
 }
 
 /* With --outlive no candidate creates a deleted lock, and all wait for a lease on a new one. So work that is already stopping may use the
@@ -138,12 +165,12 @@ void term_missed(struct election *e, leasehold_time now, bool watched, struct el
         update->warning = ELECTION_WARNING_TAMPERED;
 
     bool noticed_at_once = watched || e->term.restore_by_ns;
-    if (term_renews(e) && !others_may_lead && noticed_at_once) {
+    if (term_runs(e) && !others_may_lead && noticed_at_once) {
         /* No other candidate holds the lock, and all that knew our record wait for a lease. So the work continues, and we write our record
          * again. But a new candidate may acquire the lock at once, so this must not take long. */
         if (e->term.restore_by_ns == 0)
             e->term.restore_by_ns = time_sum(now.boot_ns, election_settings_patience_ns(&e->settings));
-    } else if (term_renews(e) || !named) {
+    } else if (term_runs(e) || !named) {
         term_end(e, now, ELECTION_REASON_LOST, update);
     }
 }

@@ -76,7 +76,7 @@ const struct election_own_write *writes_find(const struct election *e, leasehold
         return edit_by_other(e, version) ? NULL : w;
     int64_t missing_ns = time_max(e->settings.lease_duration_ns - time_from_ms(w->lease_ms), 0);
     leasehold_time end = time_after(w->sent, time_max(election_settings_kill_ns(&e->settings) - missing_ns, 0));
-    return time_reached_by_any(now, term_renews(e) ? time_later(end, e->term.kill_at) : end) ? NULL : w;
+    return time_reached_by_any(now, term_runs(e) ? time_later(end, e->term.kill_at) : end) ? NULL : w;
 }
 
 const char *writes_difference(const struct election *e, const struct election_own_write *w, const struct record *r)
@@ -104,7 +104,7 @@ void writes_acknowledge(struct election *e, const struct election_own_write *w, 
     if (e->writes.acknowledged.stamp_us != w->stamp_us)
         e->writes.acknowledged = *w;
     e->writes.acknowledged.base = *version;
-    if (e->writes.ours && term_renews(e)) /* it is in place, and no release is under way: earlier doubts no longer count */
+    if (e->writes.ours && term_runs(e)) /* it is in place, and no release is under way: earlier doubts no longer count */
         e->writes.acknowledged.epoch = e->writes.epoch;
 }
 

@@ -281,7 +281,7 @@ void group_step(leasehold_group *g, const struct election_event *event)
 
 void group_resign(leasehold_group *g, const struct election_event *event)
 {
-    bool leads = g->lock && election_state(&g->election) == ELECTION_LEADER;
+    bool leads = g->lock && election_would_stay(&g->election);
     for (int i = 0; leads && i < FEATURES; i++)
         if (g->states[i] && g->features[i]->before_resign)
             g->features[i]->before_resign(g);

@@ -265,6 +265,7 @@ static void advise_lease(const leasehold_options *o, char message[MESSAGE_MAX])
 static int read_election(const leasehold_options *o, bool advises, struct election_settings *ret, char message[MESSAGE_MAX])
 {
     struct election_settings s = fitted(o);
+    s.stop_renewal_ns = time_max(o->traits.kills_work ? o->traits.drain_ns : s.stop_renewal_ns, options_number(o, SETTING_STOP_TIMEOUT));
     if (priority_read(options_value(o, SETTING_PRIORITY), options_value(o, SETTING_PLACE), &s.priority, message) < 0)
         return LEASEHOLD_ERR_SETTINGS;
 

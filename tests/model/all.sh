@@ -37,6 +37,11 @@ search --outlive --lengthen --authors --horizon 8 --faults 1 --menu cut
 search --outlive --lengthen --authors --horizon 12 --faults 1 --menu loss
 search --outlive --lengthen --authors --horizon 12 --faults 1 --menu late
 search --outlive --lengthen --authors --horizon 11 --faults 1 --menu crash
+# A leader that renews while its work stops. Fourteen ticks go past the limit of these renewals, and the end of their lease.
+search --stopping --horizon 14 --faults 0
+search --stopping --horizon 14 --faults 0 --outlive --authors
+search --stopping --horizon 4 --faults 1 --menu late
+search --stopping --horizon 4 --faults 1 --menu late --outlive --authors
 # A lease is 8 ticks long, so that each of these goes past the end of one.
 search --candidates 3 --horizon 12 --faults 0
 search --candidates 3 --horizon 10 --faults 1 --menu loss

@@ -174,10 +174,10 @@ static bool read_outage(struct run_config *c, const struct arguments *a, char me
 static bool reserve_drain(struct run_config *c, char message[FLAGS_MESSAGE_MAX])
 {
     struct supervisor_options *s = &c->supervisor;
-    if (s->pause || c->options->values[SETTING_STOP_TIMEOUT].text)
-        return true;
+    if (!s->pause && !c->options->values[SETTING_STOP_TIMEOUT].text)
+        s->outage_timeout_ns = s->drain_timeout_ns;
 
-    s->outage_timeout_ns = c->options->traits.drain_ns = s->drain_timeout_ns;
+    c->options->traits.drain_ns = s->drain_timeout_ns;
     return read_election(c, message);
 }
 

@@ -1,5 +1,5 @@
-/* In a planned stop, the leader renews its lease until its work has ended. These renewals carry a note (wire/stopping.h), for `status`,
- * `resign`, `transfer` and the skipped starts of a job. Each other write removes it, so it also goes if its writer has died. */
+/* The leader renews its lease while its work stops. These renewals carry a note (wire/stopping.h), for `status`, `resign`, `transfer` and
+ * the skipped starts of a job. Each other write removes it, so it also goes if its writer has died. */
 #include "service/group.h"
 #include "service/lock.h"
 #include "wire/note.h"
@@ -11,12 +11,13 @@
 struct stop_note {
     leasehold_group *group;
     struct timer timer;
-    int64_t since_us; /* of the last planned stop */
+    uint64_t term;    /* the last one whose work was asked to stop */
+    int64_t since_us; /* when it was first asked */
 };
 
 static bool is_stopping(const leasehold_group *g)
 {
-    return election_state(&g->election) == ELECTION_FINISHING;
+    return election_state(&g->election) == ELECTION_FINISHING || election_renews_stop(&g->election);
 }
 
 static void renew_early(struct timer *timer)
@@ -36,10 +37,11 @@ static void follow_stop(leasehold_group *g, const struct election_update *u, int
     struct stop_note *own = g->states[FEATURE_STOP_NOTE];
     if (u->stopped_leading)
         cancel_timer(g);
-    if (!u->stop_work || !is_stopping(g))
+    if (!u->stop_work || !is_stopping(g) || own->term == u->term)
         return;
 
     own->group = g;
+    own->term = u->term;
     own->timer.fn = renew_early;
     own->since_us = service_now(g->service).wall_ns / NS_PER_US;
     if (election_settings(&g->election)->renew_interval_ns > LATEST_NS)

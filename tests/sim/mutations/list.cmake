@@ -1,6 +1,6 @@
 mutation(receipt_at_dispatch 2000 all)
 mutation(missing_lock_free 2000 all,-foreign)
-mutation(deleted_trusted 2000 all store --seed 1075)
+mutation(deleted_trusted 2000 delete,watch,delay,crash core)
 mutation(wait_shrinks_edited_duration 2000 all)
 mutation(wait_shrinks_duration_one 2000 all)
 mutation(wait_shrinks_foreign_wipe 2000 all)

@@ -8,7 +8,7 @@
 #define PAUSED(identity)                                                                                                                   \
     LEADER(identity);                                                                                                                      \
     AT (3.334) { clock_ticks(); asks_write(ELECTION_RENEW, 10); stage_fails(S, ELECTION_WRITE_REFUSED, ELECTION_FAILURE_UNREACHABLE); }     \
-    AT (10.000) { clock_ticks(); stops(ELECTION_REASON_RENEW_DEADLINE); grace_until(14.203); does_not_lead(); }                             \
+    AT (10.000) { clock_ticks(); stops(ELECTION_REASON_RENEW_DEADLINE); grace_until(14.203); does_not_lead(); write_unreachable(); }        \
     AT (10.100) { work_pauses(); assert_true(S->u.paused); asks_read(); state_is(ELECTION_PAUSED); }
 
 static void a_frozen_term_is_renewed_before_it_continues(void **state)

@@ -99,7 +99,7 @@ static void a_former_leader_reads_when_its_work_has_ended(void **state)
     LEADER("a");
     struct record b = stage_marked("b", 15, 15);
     AT (3.334) { clock_ticks(); asks_write(ELECTION_RENEW, 10); write_refused(); }
-    AT (10) { clock_ticks(); stops(ELECTION_REASON_RENEW_DEADLINE); }
+    AT (10) { clock_ticks(); stops(ELECTION_REASON_RENEW_DEADLINE); write_refused(); }
     AT (15) { watch_tells(b, 11); work_stops(); asks_read(); reads(b, 11); counts_failures(0); }
     follows_in_silence(S, 16);
 }

@@ -242,10 +242,11 @@ static void holder_that_stepped_down_leads_again_by_a_new_write_after_its_work_s
     AT (5.556) { write_times_out(); }
     AT (7.778) { read_times_out(); }
     AT (10) { clock_ticks(); stops(ELECTION_REASON_RENEW_DEADLINE); }
-    AT (10.1) { reads_own(10); starts_nothing(); asks_nothing(); }  /* ours still, but its work has not stopped */
+    AT (10.1) { reads_own(10); starts_nothing(); asks_write(ELECTION_RENEW, 10); }  /* ours still, but its work has not stopped */
+    AT (10.2) { acknowledged(11); starts_nothing(); asks_nothing(); }
     AT (11) { work_stops(); assert_true(S->u.stopped_leading); asks_read(); }
     struct record acquired = S->e.observed.record;
-    AT (11.004) { stage_shows(S, ELECTION_READ, &acquired, 10); starts_nothing(); asks_write(ELECTION_ACQUIRE, 10); }
+    AT (11.004) { stage_shows(S, ELECTION_READ, &acquired, 11); starts_nothing(); asks_write(ELECTION_ACQUIRE, 11); }
     AT (11.008) { acknowledged(15); starts_leading(15); assert_int_equal(S->u.term, 2); leads_until(21.004); }
 }
 
@@ -772,7 +773,7 @@ static void own_record_that_was_put_back_after_another_holder_is_a_stranger(void
 {
     LEADER("a");
     struct record ours = S->write.record, theirs = stage_marked("b", 15, 16);
-    AT (10) { clock_ticks(); stops(ELECTION_REASON_RENEW_DEADLINE); }
+    AT (10) { clock_ticks(); stops(ELECTION_REASON_RENEW_DEADLINE); write_unreachable(); }
     AT (11) { work_stops(); }
     AT (20) { reads(theirs, 20); leader_is("b"); }
     AT (21) { watch_stands(); watch_tells(ours, 21); asks_nothing(); wakes_at(36); }
@@ -783,7 +784,7 @@ static void own_record_that_was_restored_proves_nothing(void **state)
 {
     LEADER("a");
     struct record ours = S->write.record;
-    AT (10) { clock_ticks(); stops(ELECTION_REASON_RENEW_DEADLINE); }
+    AT (10) { clock_ticks(); stops(ELECTION_REASON_RENEW_DEADLINE); write_unreachable(); }
     AT (11) { work_stops(); asks_read(); }
     AT (20) { reads_of_operator(ours, 21); asks_nothing(); wakes_at(35); } /* another may have led at 20, and work still */
     AT (35) { clock_ticks(); asks_write(ELECTION_ACQUIRE, 21); }
@@ -793,7 +794,7 @@ static void own_record_without_an_author_proves_nothing_after_the_lease(void **s
 {
     LEADER("a");
     struct record ours = S->write.record;
-    AT (10) { clock_ticks(); stops(ELECTION_REASON_RENEW_DEADLINE); }
+    AT (10) { clock_ticks(); stops(ELECTION_REASON_RENEW_DEADLINE); write_unreachable(); }
     AT (11) { work_stops(); asks_read(); }
     S->author = BY_NOBODY;
     AT (20) { reads(ours, 21); asks_nothing(); wakes_at(35); }
@@ -804,7 +805,7 @@ static void own_record_at_the_version_of_our_write_is_ours_however_late(void **s
 {
     LEADER("a");
     struct record ours = S->write.record;
-    AT (10) { clock_ticks(); stops(ELECTION_REASON_RENEW_DEADLINE); }
+    AT (10) { clock_ticks(); stops(ELECTION_REASON_RENEW_DEADLINE); write_unreachable(); }
     AT (11) { work_stops(); asks_read(); }
     AT (3000) { reads(ours, 10); asks_write(ELECTION_ACQUIRE, 10); }
 }

@@ -77,9 +77,10 @@ static void the_last_leader_keeps_the_short_lease_after_an_outage(void **state)
 {
     SHORT(60);
     AT (0) { begins(); watch_stands(); reads(released, 10); acknowledged(11); starts_leading(11); }
-    AT (3) { clock_ticks(); work_stops(); asks_read(); }
+    struct record ours = S->write.record;
+    AT (3) { clock_ticks(); write_unreachable(); work_stops(); asks_read(); }
     AT (4) { read_times_out(); asks_read(); }
-    AT (4.01) { reads_own(11); asks_write(ELECTION_ACQUIRE, 11); writes_lease(5); }
+    AT (4.01) { reads(ours, 11); asks_write(ELECTION_ACQUIRE, 11); writes_lease(5); }
 }
 
 static void a_standby_keeps_its_settings_while_the_lock_is_held(void **state)
@@ -95,8 +96,9 @@ static void a_paused_term_resumes_with_the_longer_lease(void **state)
 {
     SHORT(60);
     AT (0) { begins(); watch_stands(); reads(released, 10); acknowledged(11); starts_leading(11); }
-    AT (3) { clock_ticks(); work_pauses(); asks_read(); }
-    AT (5.5) { reads_own(11); resumes_nothing(); writes_lease(15); }
+    struct record ours = S->write.record;
+    AT (3) { clock_ticks(); write_unreachable(); work_pauses(); asks_read(); }
+    AT (5.5) { reads(ours, 11); resumes_nothing(); writes_lease(15); }
     AT (8) { acknowledged(12); resumes(); }
 }
 

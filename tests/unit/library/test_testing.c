@@ -173,6 +173,40 @@ static void a_short_outage_is_survived_and_a_freeze_is_not(void **state)
     leasehold_service_unref(s);
 }
 
+/* The server returns a second after the end of the term, and the work never stops. */
+static void expect_stop_renewed_for(const char *stop_timeout, uint64_t limit_ns)
+{
+    leasehold_options *o = leasehold_options_new();
+    assert_int_equal(leasehold_options_set(o, "extended-events", "yes"), 0);
+    assert_int_equal(leasehold_options_set(o, "stop-timeout", stop_timeout), 0);
+    leasehold_service *s = open_service(o);
+    leasehold_group *g = stand(s, "reports", LEASEHOLD_CANDIDATE);
+    assert_int_equal(leasehold_testing_make_leader(g), 0);
+    assert_int_equal(leasehold_testing_cut(s, true), 0);
+    assert_int_equal(leasehold_testing_advance(s, 11 * SECOND), 0);
+    const leasehold_event *e = next(s, LEASEHOLD_EVENT_STOP_WORK);
+    assert_non_null(e);
+    uint64_t asked_ns = leasehold_event_boot_ns(e), first_stop_by_ns = leasehold_event_stop_by_ns(e);
+
+    assert_int_equal(leasehold_testing_cut(s, false), 0);
+    assert_int_equal(leasehold_testing_advance(s, 10 * limit_ns), 0);
+    e = next(s, LEASEHOLD_EVENT_EXTENDED);
+    assert_non_null(e);
+    assert_in_range(leasehold_event_boot_ns(e) - asked_ns, limit_ns - 4 * SECOND, limit_ns);
+    assert_true(leasehold_event_stop_by_ns(e) > first_stop_by_ns + limit_ns);
+    assert_int_equal(leasehold_event_leading_until_ns(e), asked_ns);
+    leasehold_group_unref(g);
+    leasehold_service_unref(s);
+    leasehold_options_unref(o);
+}
+
+static void a_stop_is_renewed_for_a_limited_time(void **state)
+{
+    (void)state;
+    expect_stop_renewed_for("4s", 25 * SECOND);
+    expect_stop_renewed_for("60s", 60 * SECOND);
+}
+
 static void candidates_share_a_world(void **state)
 {
     (void)state;
@@ -420,6 +454,7 @@ int main(void)
         cmocka_unit_test(the_lock_can_be_read_after_the_end),
         cmocka_unit_test(a_hanging_server_ends_the_term_in_time),
         cmocka_unit_test(a_short_outage_is_survived_and_a_freeze_is_not),
+        cmocka_unit_test(a_stop_is_renewed_for_a_limited_time),
         cmocka_unit_test(candidates_share_a_world),
         cmocka_unit_test(others_give_back_or_die),
         cmocka_unit_test(loops_and_threads_work_as_with_the_real_one),

@@ -73,7 +73,7 @@ pub const LEASEHOLD_EVENT_WARNING: c_int = 5;
 pub const LEASEHOLD_EVENT_CLOSED: c_int = 6;
 /// A renewal has extended the term: leasehold_event_leading_until_ns() and leasehold_event_stop_by_ns() return later times. Only with
 /// the option extended-events=yes. Of several unread events of this kind, a group keeps only the newest. The event also comes while work
-/// stops at the program's request, since the leader renews the lease until the work has stopped.
+/// stops, since the leader then still renews the lease. That gives the work more time to stop, but the term does not go on.
 pub const LEASEHOLD_EVENT_EXTENDED: c_int = 7;
 /// The members of leasehold_event_roster() have changed. leasehold_event_members() returns the members now,
 /// leasehold_event_members_before() those at the previous event of this kind, so the difference between the two is complete. Of several
