@@ -334,6 +334,23 @@ def test_the_strays_of_a_second_cancellation_delay_the_next_term(cluster, stray,
         assert (70 < first_term(cluster, work) < 80) == waits
 
 
+@pytest.mark.parametrize(("clean_up_s", "ends"), [(20, True), (FOR_EVER_S, False)])
+def test_a_clean_up_gets_more_time_if_the_server_is_back(cluster, clean_up_s, ends):
+    async def work(term):
+        cluster.cut()
+        try:
+            await asyncio.sleep(FOR_EVER_S)
+        finally:
+            cluster.cut(False)
+            await asyncio.sleep(clean_up_s)
+            ended.append(term)
+
+    ended = []
+    seconds = first_term(cluster, work)
+    assert bool(ended) == ends
+    assert 29 < seconds < 31 if ends else 45 < seconds < 50, "10 s of the term, and then at most 25 s of renewals and one lease"
+
+
 LEAVES = """
 import asyncio, subprocess, sys, threading, time, leasehold
 
