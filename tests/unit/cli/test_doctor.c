@@ -555,7 +555,7 @@ static void the_machine(void **state)
     doctor_judge_machine(&m, &r);
     assert_int_equal(r.count, 3);
     found(&r, DOCTOR_OK, "timer that `run` needs works", "");
-    found(&r, DOCTOR_OK, "before a busy worker", "");
+    found(&r, DOCTOR_OK, "can raise its priority, though a very busy worker may still delay it", "");
     m = (struct doctor_machine){ .timer_error = EAGAIN, .memory_error = ENOMEM, .memory_limit = 65536, .first = true };
     doctor_judge_machine(&m, &r);
     found(&r, DOCTOR_FAIL, "refuses a timer of CLOCK_BOOTTIME", "ulimit -i");
