@@ -222,7 +222,7 @@ def test_an_input_can_grant_the_permissions_first(kubelet: Kubelet, subject: Any
 
 
 def test_a_developer_who_may_escalate_but_not_bind_loses_the_worker(kubelet: Kubelet) -> None:
-    """The guide warns of this, since `inject` cannot try a binding whose Role is missing."""
+    """The reference warns of this, since `inject` cannot try a binding whose Role is missing."""
     reader = developer(kubelet, ["leases"], {"apiGroups": [RBAC], "resources": ["roles"], "verbs": ["escalate"]})
     assert "attempting to grant RBAC permissions not currently held" in reader.follow(*CONVERSION).stderr
     assert reader.is_converted()
