@@ -13,4 +13,5 @@ spec:
       containers:
       - name: beat
         image: REGISTRY/tasks:1.0
+        resources: {requests: {cpu: 100m}}
         command: [celery, --app=tasks, beat, --loglevel=INFO]
