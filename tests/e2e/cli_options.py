@@ -11,11 +11,23 @@ from e2e.cli_world import LEASEHOLD, PATIENCE, Workers
 from support.process import wait_for
 from support.server import free_port
 
-MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs" / "reference" / "combinations.md"
+RULES = pathlib.Path(__file__).resolve().parents[2] / "src/cli/options/flags_rules.c"
+VERBS = {"NEEDS": "needs", "EXCLUDES": "cannot be used with", "IDLE_WITHOUT": "has no effect without", "IDLE_WITH": "has no effect with",
+         "IDLE": "has no effect on this command"}
 # Words for the items of the table. Any other option takes a duration or a free text, or no value.
 WORDS = {"a GROUP": "g", "a Lease as lock": "--lock=lease", "several groups": "--one-of=a,b", "several Leases": "--slots=2 g",
          "places in --priority": "--priority=a=1", "--selector": "--selector=a=b", "--member-pods": "--member-pods=ready", "--jitter": "--jitter=2",
          "--lock": "--lock=lease", "--slots": "--slots=1", "a job without --rerun": "--once-every=1h"}
+
+
+def rules() -> list[tuple[str, str, str, str]]:
+    """The commands, the options, the verb and the other options of each row of the table."""
+    source = RULES.read_text()
+    for name, value in re.findall(r'(?m)^#define (\w+) (".*")$', source):
+        source = source.replace(name, value)
+    rows = re.findall(r'\{\s+"([^"]*)",\s+"([^"]*)",\s+RULE_(\w+),\s+"([^"]*)"', source.replace('" "', ""))
+    assert len(rows) == len(re.findall(r'",\s+RULE_', source)), "a row of the table was not understood"
+    return [(commands, options, VERBS[kind], others) for commands, options, kind, others in rows]
 
 
 class Options(Workers):
@@ -33,9 +45,8 @@ class Options(Workers):
         self.assertEqual((result.returncode, result.stdout), (2, ""), words)
         return str(result.stderr)
 
-    def test_each_row_of_the_manual(self) -> None:
-        page = MANUAL.read_text()
-        rows = [[cell.strip() for cell in line.replace("`", "").split("|")[1:-1]] for line in page.splitlines() if line.startswith("| ")][1:]
+    def test_each_rule(self) -> None:
+        rows = rules()
         self.assertGreater(len(rows), 30)
         for commands, options, verb, others in rows:
             command = "status" if commands == "all" else commands.split(", ")[0]

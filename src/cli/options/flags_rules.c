@@ -13,7 +13,25 @@
 #define CONVERTS_ONE                                                                                                                       \
     "--%s is given more than once, but inject converts one container: for another workload, pipe the output into inject again"
 
-const struct rule flags_rules[] = {
+enum rule_kind {
+    RULE_NEEDS,        /* an error without any of the others */
+    RULE_EXCLUDES,     /* an error with one of the others */
+    RULE_IDLE_WITHOUT, /* a warning without any of the others */
+    RULE_IDLE_WITH,    /* a warning with one of the others */
+    RULE_IDLE,         /* always a warning */
+    RULE_KINDS
+};
+
+/* The items of a list are separated by ", ". An option is "--name", "--name=value", or one of `conditions` below. */
+struct rule {
+    const char *commands; /* a list, or "all" */
+    const char *options;  /* the rule applies to each one of this list */
+    enum rule_kind kind;
+    const char *others;
+    const char *reason; /* NULL: it is obvious */
+};
+
+static const struct rule rules[] = {
     { "run", "--slots", RULE_EXCLUDES, "--one-of", NULL },
     { "run", "--lock-name", RULE_EXCLUDES, "several Leases", "each group of --slots or --one-of needs its own" },
     { "run", "--on-outage=pause", RULE_NEEDS, "a Lease as lock", "a ConfigMap does not show whether another candidate has led" },
@@ -58,7 +76,7 @@ const struct rule flags_rules[] = {
     { 0 },
 };
 
-const char *const flags_rules_verbs[RULE_KINDS] = {
+static const char *const verbs[RULE_KINDS] = {
     [RULE_NEEDS] = "needs",
     [RULE_EXCLUDES] = "cannot be used with",
     [RULE_IDLE_WITHOUT] = "has no effect without",
@@ -206,7 +224,7 @@ static bool breaks(const struct arguments *a, const struct rule *rule, const cha
     bool forbids_others = rule->kind == RULE_EXCLUDES || rule->kind == RULE_IDLE_WITH, has_other = false;
     const char *separator = " ";
 
-    snprintf(message, MESSAGE_MAX, "%s %s", option, flags_rules_verbs[rule->kind]);
+    snprintf(message, MESSAGE_MAX, "%s %s", option, verbs[rule->kind]);
     for (const char *list = rule->others; !has_other && next_item(&list, other);) {
         has_other = holds(a, other);
         if (has_other == forbids_others) {
@@ -246,11 +264,11 @@ bool flags_rules_apply(const struct arguments *a, flags_rules_report *report, vo
         report(context, false, a->options->warnings[i]);
     options_forget_warnings(a->options); /* or the service would log them again */
 
-    for (const struct rule *rule = flags_rules; rule->commands; rule++)
+    for (const struct rule *rule = rules; rule->commands; rule++)
         if (is_error(rule) && !apply(a, rule, report, context))
             return false;
 
-    for (const struct rule *rule = flags_rules; rule->commands; rule++)
+    for (const struct rule *rule = rules; rule->commands; rule++)
         if (!is_error(rule))
             apply(a, rule, report, context);
     for (size_t i = 0; i < OPTIONS_MAX; i++) {
