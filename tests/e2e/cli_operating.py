@@ -22,7 +22,6 @@ LABEL = "--label-pod=leasehold.dev/leader=true"
 # How a kube-apiserver begins a rejection.
 FORBIDDEN = 'leases.coordination.k8s.io "reports" is forbidden: '
 
-
 class Shop(World):
     page: str
 
@@ -74,7 +73,6 @@ class Shop(World):
         except Timeout:
             assert_shown(self.page, name, printed())
 
-
 class Troubleshooting(Shop):
     page = "docs/troubleshooting.md"
 
@@ -93,7 +91,9 @@ class Troubleshooting(Shop):
 
     def test_a_quota(self) -> None:
         self.fault(action="refuse", code=403, verb="create", resource="leases", message=FORBIDDEN + "exceeded quota: objects")
-        self.shows("quota", self.start(FIRST, "run", "reports", "--", "true").text)
+        pod = self.start(FIRST, "run", "reports", "--", "true")
+        pod.says("refuses to create leases in namespace shop")
+        pod.says("exceeded quota")
 
     def test_a_blocked_server(self) -> None:
         self.fault(action="hang", resource="leases")
@@ -115,13 +115,13 @@ class Troubleshooting(Shop):
 
     def test_the_label_of_camel(self) -> None:
         self.create_lease({"provider": "camel"})
-        self.shows("camel", self.pod(FIRST).text)
+        self.pod(FIRST).says("is labelled provider=camel: all candidates wait")
 
     def test_the_lease_of_outlive_is_missing_and_then_long(self) -> None:
         subprocess.run("umask 077; head -c 32 /dev/urandom | base64 >key", shell=True, cwd=self.folder, check=True)
         flags = ("--outlive=1h", "--outlive-key-file=key", "--outlive-address=127.0.0.1:0", "--lease-duration=5s")
         leader = self.pod(FIRST, *flags)
-        self.shows("no-lease", leader.text)
+        leader.says("with the option outlive nobody creates it")
 
         self.create_lease({"app": "reports"})
         leader.says("leading;")
@@ -135,14 +135,14 @@ class Troubleshooting(Shop):
     def test_a_worker_that_exits_in_its_trial(self) -> None:
         self.leader("--revision=5f6d8", "--healthy-after=200ms").says("is proven")
         tried = self.pod(NEW, "--revision=7d4b9", worker=BROKEN)
-        self.shows("trial-exit", tried.text)
+        tried.says("asking the leader to hand over")
         self.shows("exit", tried.text)
         self.assertEqual(tried.wait(), 1)
-        self.shows("failed-trial", self.start(NEW, "run", "reports", "--revision=7d4b9", "--", *BROKEN).text)
+        self.start(NEW, "run", "reports", "--revision=7d4b9", "--", *BROKEN).says("its trial has failed; roll back")
 
     def test_a_worker_that_is_not_ready(self) -> None:
         pod = self.pod(NEW, "--revision=7d4b9", LABEL, "--readiness-probe", self.failing_probe())
-        self.shows("trial-probe", pod.text)
+        pod.says("is on trial: within")
         self.shows("unready", pod.text)
         self.assertNotIn("leasehold.dev/leader", self.request("GET", f"/api/v1/namespaces/shop/pods/{NEW}")["metadata"].get("labels", {}))
 
@@ -190,15 +190,14 @@ class Troubleshooting(Shop):
 
     def test_a_slow_label(self) -> None:
         self.fault(action="delay", ms=10000, verb="patch", resource="pods")
-        self.shows("slow-label", self.pod(FIRST, LABEL).text)
+        self.pod(FIRST, LABEL).says("the API server is slow to label this Pod")
         wait_for(lambda: self.request("GET", f"/api/v1/namespaces/shop/pods/{FIRST}")["metadata"].get("labels"), "the label", every_s=0.2)
 
     def test_a_forbidden_label(self) -> None:
         self.fault(action="refuse", code=403, verb="patch", resource="pods")
-        self.shows("no-patch", self.pod(FIRST, LABEL).text)
+        self.pod(FIRST, LABEL).says("forbids to patch pods in namespace shop: add a rule to the Role")
         self.request("DELETE", "/leasehold/faults")
         wait_for(lambda: self.request("GET", f"/api/v1/namespaces/shop/pods/{FIRST}")["metadata"].get("labels"), "the label", every_s=0.2)
-
 
 class Operating(Shop):
     page = "docs/operating.md"
