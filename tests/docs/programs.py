@@ -274,7 +274,6 @@ NOT_PLAYED = {
     "tests/interop/controller_runtime.py plays it with a real manager": {"docs/go.md": ["NewManager"]},
     "tests/interop/hosts.py plays it in PostgreSQL": {"examples/fencing/postgresql_worker.c": [""]},
     "it leads four groups, and its work is that of docs/library.md": {"docs/members.md": ["balance="]},
-    "the tests have no compiler for it, and docs/reference/builds.md says that no test covers it": {"docs/sidecar.md": ["CancellationTokenSource"]},
     "tests/node/celery_beat.py plays it under `leasehold run`": {"examples/celery/tasks.py": [""]},
     "it only names the label leasehold.dev/leader, and tests/interop/removals.py runs it": {"docs/helm.md": ["kubectl patch"]},
     "it is a part of a program that is played": {
