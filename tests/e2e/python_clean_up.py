@@ -252,6 +252,28 @@ def test_the_lease_expires_if_ctrl_c_interrupts_a_blocking_clean_up(cluster):
     assert exit_by(cluster, directly, asyncio.Task.cancel, clean_up) == (False, False)
 
 
+# ---- an outage that ends during the clean-up ----
+
+@pytest.mark.parametrize(("is_cut_again", "least_s", "most_s"), [(False, 19.9, 21), (True, 14, 18)])
+def test_the_second_cancellation_follows_renewals(cluster, is_cut_again, least_s, most_s):
+    async def work(term):
+        cluster.cut()
+        try:
+            await asyncio.sleep(FOR_EVER_S)
+        finally:
+            begin, loop = cluster.time(), asyncio.get_running_loop()
+            cluster.cut(False)
+            loop.call_later(3, cluster.cut, is_cut_again)
+            loop.call_later(30, cluster.cut, False)
+            with contextlib.suppress(asyncio.CancelledError):
+                await asyncio.sleep(20)
+            seconds.append(cluster.time() - begin)
+
+    seconds = []
+    first_term(cluster, work)
+    assert least_s < seconds[0] < most_s, seconds
+
+
 # ---- strays ----
 
 @contextlib.contextmanager
