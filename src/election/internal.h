@@ -11,10 +11,16 @@ static inline bool term_runs(const struct election *e)
     return e->state == ELECTION_LEADER || e->state == ELECTION_FINISHING;
 }
 
+/* See election_renews_stop(). */
+static inline bool term_renews_stop(const struct election *e)
+{
+    return e->term.renew_until_ns != 0;
+}
+
 /* Returns true while the lease must be renewed: for a term that runs, or for its work to stop. */
 static inline bool term_renews(const struct election *e)
 {
-    return term_runs(e) || election_renews_stop(e);
+    return term_runs(e) || term_renews_stop(e);
 }
 
 /* While term_renews(): returns the time by which the next renewal must be acknowledged. */

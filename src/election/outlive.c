@@ -20,7 +20,7 @@ void outlive_mark(struct election *e, enum election_purpose purpose, bool may_ap
         return;
 
     /* No promise counts after the end of the term, so heirs would only make the other candidates wait longer. */
-    if (purpose == ELECTION_ACQUIRE || !long_ns || (election_renews_stop(e) && !may_apply))
+    if (purpose == ELECTION_ACQUIRE || !long_ns || (term_renews_stop(e) && !may_apply))
         *o = (struct outlive){ 0 };
     else if (!may_apply)
         memcpy(o->named, o->wanted, sizeof o->named);

@@ -31,6 +31,11 @@ bool election_is_closing(const struct election *e)
     return e->goal == ELECTION_TO_CLOSE;
 }
 
+bool election_renews_stop(const struct election *e)
+{
+    return term_renews_stop(e);
+}
+
 bool election_would_stay(const struct election *e)
 {
     return term_renews(e) && e->goal == ELECTION_TO_LEAD;

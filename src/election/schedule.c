@@ -90,7 +90,7 @@ static int64_t next_write_at(const struct election *e, leasehold_time now, enum 
         *purpose = ELECTION_RENEW;
         break;
     case ELECTION_STOPPING:
-        at = election_renews_stop(e) ? renew_at(e) : LEASEHOLD_NEVER;
+        at = term_renews_stop(e) ? renew_at(e) : LEASEHOLD_NEVER;
         *purpose = ELECTION_RENEW;
         break;
     case ELECTION_PAUSED:

@@ -29,11 +29,6 @@ bool election_has_work(const struct election *e)
     return term_runs(e) || e->state == ELECTION_STOPPING || e->state == ELECTION_PAUSED;
 }
 
-bool election_renews_stop(const struct election *e)
-{
-    return e->term.renew_until_ns != 0;
-}
-
 /* Rules "count from the send" and "dead before expiry": the leader's time starts when it sent its write. */
 static void lead_from(struct election *e, leasehold_time sent)
 {
@@ -81,7 +76,7 @@ void term_renewed(struct election *e, leasehold_time now, struct election_update
     }
     if (term_runs(e)) {
         term_extend(e, w->sent, update);
-    } else if (election_renews_stop(e)) {
+    } else if (term_renews_stop(e)) {
         extend_stop(e, w->sent, update);
     } else if (campaigns && acquired && is_fresh(e, now, w->sent)) {
         state_change(e, ELECTION_LEADER);
