@@ -107,7 +107,7 @@ static void a_handover_keeps_its_drain_timeout_and_its_successor(void **state)
     int64_t asked_ms = stage.now_ms;
     end_term_by_outage();
     AWAIT(works(b), 60 * S);
-    EXPECT(stage.now_ms - asked_ms >= 60 * S && stage.now_ms - asked_ms < 61 * S);
+    assert_int_equal((stage.now_ms - asked_ms) / S, 60);
 }
 
 static bool is_noted(void)
