@@ -19,7 +19,7 @@ import (
 // again.
 //
 // The lock is held until work has returned, so work must wait for the goroutines and child processes that it has started. Go cannot end a goroutine:
-// if the lease cannot be renewed, only Config.KillIfLate ends one that does not return.
+// if work has not returned when another process may lead, the library ends this process with status 75 (option "exit-if-late").
 //
 // The context reads the clock itself. So after a freeze of this process, no request to which you pass it begins, for example of net/http or
 // database/sql. But a select can choose another channel than Done then. Call ctx.Err after it, or use Term.Wait.
