@@ -33,7 +33,8 @@
 /* So long before the kill, at most, a process gets its signal although the program above it still lives (waiting.h). */
 #define KEEPER_CHILDREN_LEAD_NS (4 * NS_PER_S)
 
-/* So long after the end of all other processes, a filter gets its signal. If CMD has ended by itself, the failover waits for that. */
+/* So long after the end of all other processes, a filter gets its signal. If CMD has ended by itself, the failover waits for that.
+ * After a stopped job has exited, its filters wait as long as children do. */
 #define KEEPER_FILTER_NS (4 * NS_PER_S)
 #define KEEPER_FILTER_AFTER_CRASH_NS (100 * NS_PER_MS)
 
@@ -78,7 +79,7 @@ struct keeper_term {
 
     /* The end. */
     bool lost;                     /* the work ends because the lease was lost */
-    bool is_cut_off;               /* a job was stopped before its end, see keeper_note_cut() */
+    bool is_cut_off;               /* a job was stopped before its end, so its status 0 is no success */
     enum supervisor_reason reason; /* from the elector's newest STOP or MUST_KILL */
     int64_t hook_until;            /* in state HOOKING: when CMD gets the stop signal at the latest */
     int64_t grace_ns;              /* of a planned stop: the drain timeout, or the time of a probe that has failed */
@@ -206,14 +207,19 @@ void keeper_background_on_renewal(struct keeper *k);
 void keeper_background_look(struct keeper *k);
 
 /* Call this at finishes_until, before the stop signal is sent. */
-void keeper_background_log_cut(const struct keeper *k, int64_t now);
+void keeper_background_log_cut(struct keeper *k, int64_t now);
+
+/* These note and log the early cut of a job's filter. Call them after each round of signals for the leftovers, before the work is killed,
+ * and when a leftover was reaped. */
+void keeper_background_on_signals(struct keeper *k);
+void keeper_background_on_kill(struct keeper *k);
+void keeper_background_on_reaped(struct keeper *k, pid_t pid, int status);
 
 /* Call this before the work gets a stop signal or is killed. If the lease is lost, a job then counts as cut off whatever its status: many
- * programs exit with 0 at the signal, and a filter's status is not known. In a planned stop, CMD's status counts, but it cannot speak for
- * background processes that are cut early after its exit. */
+ * programs exit with 0 at the signal, and a filter's status is not known. In a planned stop, CMD's status counts unless a filter is cut. */
 void keeper_note_cut(struct keeper *k);
 
-/* Logs the result of a signal for the leftovers. */
+/* Notes and logs the result of a signal for the leftovers. */
 void keeper_report_leftovers(struct keeper *k, bool has_reached);
 
 /* Finds out whether the work can still be signalled, and reports it if not. */

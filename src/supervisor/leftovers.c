@@ -76,23 +76,44 @@ static void find_background(void *found, const struct tree_process *p)
         *(bool *)found = true;
 }
 
+struct filter_search {
+    struct leftovers *leftovers;
+    bool found;
+};
+
+/* A known filter may have closed its input by now. */
+static void find_filter(void *search, const struct tree_process *p)
+{
+    struct filter_search *s = search;
+    if (p->alive && (waiting_is_filter(&s->leftovers->waiting, p) || waiting_is_job_filter(s->leftovers->proc_fd, p->pid)))
+        s->found = true;
+}
+
+bool leftovers_has_filter(struct leftovers *l)
+{
+    struct filter_search search = { .leftovers = l };
+    tree_visit(l->proc_fd, getpid(), find_filter, &search);
+    return search.found;
+}
+
 static bool group_lives(const struct leftovers *l)
 {
     return kill(-l->group, 0) == 0 || errno != ESRCH;
 }
 
-bool leftovers_has_background(const struct leftovers *l)
+bool leftovers_has_background(struct leftovers *l)
 {
     bool found = group_lives(l); /* /proc may hide its members */
     if (!found)
         tree_visit(l->proc_fd, getpid(), find_background, &found);
-    return found;
+    return found || leftovers_has_filter(l);
 }
 
 static void signal_if_due(void *leftovers, const struct tree_process *p)
 {
     struct leftovers *l = leftovers;
-    if (l->job_finishes && is_in_our_session(p))
+    bool is_filter = waiting_is_filter(&l->waiting, p);
+    if (l->job_finishes && (is_filter || is_in_our_session(p)))
         return;
 
     bool is_spared = (l->spares_group && p->group == l->group) || belongs_to_stopping_daemon(l, p);
@@ -102,6 +123,8 @@ static void signal_if_due(void *leftovers, const struct tree_process *p)
     if (waiting_holds(&l->waiting, p))
         return;
 
+    if (is_filter && !ignores(l, p))
+        l->has_cut_filter = true;
     remember(l, p);
     tree_signal_process(l->proc_fd, p, l->signal);
 }
@@ -115,10 +138,10 @@ static bool signal_all_due(struct leftovers *l)
     return l->count > before;
 }
 
-bool leftovers_signal(struct leftovers *l, bool job_has_exited)
+bool leftovers_signal(struct leftovers *l, bool job_may_finish)
 {
     l->waiting.filters_wait = true;
-    l->job_finishes = job_has_exited && leftovers_has_background(l);
+    l->job_finishes = job_may_finish && leftovers_has_background(l);
     l->spares_group = l->job_finishes || (l->group_has_signal && group_lives(l));
     l->all_ignore = l->signal != SIGTERM;
     if (l->all_ignore && tree_visit(l->proc_fd, getpid(), judge, l) < 0)

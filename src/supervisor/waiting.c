@@ -1,9 +1,11 @@
 #include "supervisor/waiting.h"
 
+#include <signal.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/proc.h"
 #include "supervisor/listening.h"
 
 /* ---- the list ---- */
@@ -56,18 +58,32 @@ static struct lineage lineage_of(struct waiting *w, const struct tree_process *p
 struct survey {
     struct waiting *waiting;
     int proc_fd, signal;
-    struct stat our_input; /* CMD has inherited it, and it does not end with the worker */
 };
 
-static bool reads_pipe_of_worker(const struct survey *s, pid_t pid)
+static bool reads_pipe_of_worker(int proc_fd, pid_t pid)
 {
     char name[32];
-    struct stat input;
+    struct stat input, ours = { 0 };
 
     snprintf(name, sizeof name, "%d/fd/0", (int)pid);
-    if (fstatat(s->proc_fd, name, &input, 0) != 0 || !S_ISFIFO(input.st_mode))
+    if (fstatat(proc_fd, name, &input, 0) != 0 || !S_ISFIFO(input.st_mode))
         return false;
-    return input.st_dev != s->our_input.st_dev || input.st_ino != s->our_input.st_ino;
+
+    fstat(STDIN_FILENO, &ours); /* CMD has inherited it, and it does not end with the worker */
+    return input.st_dev != ours.st_dev || input.st_ino != ours.st_ino;
+}
+
+/* A job that stops its own pipeline can exit before the signal takes effect. The end of that pipeline is no cut. */
+static bool is_being_killed(int proc_fd, pid_t pid)
+{
+    uint64_t pending = 0;
+    proc_read_status(proc_fd, pid, "\nShdPnd:", 16, &pending);
+    return pending & (1U << (SIGTERM - 1) | 1U << (SIGKILL - 1));
+}
+
+bool waiting_is_job_filter(int proc_fd, pid_t pid)
+{
+    return reads_pipe_of_worker(proc_fd, pid) && !is_being_killed(proc_fd, pid);
 }
 
 static void note(void *survey, const struct tree_process *p)
@@ -81,13 +97,15 @@ static void note(void *survey, const struct tree_process *p)
     known->process = *p;
     known->is_found = true;
     known->stops_children = listens && !listening_is_shell(s->proc_fd, p->pid);
-    known->is_filter = !listens && reads_pipe_of_worker(s, p->pid);
+    if (s->waiting->job_has_exited)
+        known->is_filter = known->is_filter || waiting_is_job_filter(s->proc_fd, p->pid);
+    else
+        known->is_filter = !listens && reads_pipe_of_worker(s->proc_fd, p->pid);
 }
 
 void waiting_survey(struct waiting *w, int proc_fd, int signal)
 {
     struct survey survey = { .waiting = w, .proc_fd = proc_fd, .signal = signal };
-    fstat(STDIN_FILENO, &survey.our_input);
 
     for (size_t i = 0; i < w->count; i++) {
         w->list[i].has_waited = w->list[i].waits;
@@ -123,6 +141,11 @@ bool waiting_holds(struct waiting *w, const struct tree_process *p)
 bool waiting_has_held(struct waiting *w, const struct tree_process *p)
 {
     return lineage_of(w, p).has_waited;
+}
+
+bool waiting_is_filter(struct waiting *w, const struct tree_process *p)
+{
+    return lineage_of(w, p).is_filter;
 }
 
 bool waiting_holds_any(const struct waiting *w)

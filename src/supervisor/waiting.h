@@ -2,7 +2,7 @@
  * - A process below a program that listens for the signal. That program stops its own children, or lets them finish their tasks. A shell is
  *   no such program: it runs its trap only when its child has ended.
  * - A *filter*, such as `tee`: it reads a pipe of the worker, and would only die of the signal. It ends with its input, and so do its
- *   children.
+ *   children. The filter of a job that has exited may also have a handler, as many programs for uploads do.
  *
  * Not here: the signals (leftovers.h), and when the waits end (keeper.c). */
 #ifndef LEASEHOLD_SUPERVISOR_WAITING_H
@@ -21,10 +21,11 @@ struct waiting_process {
     bool waits;      /* since then */
 };
 
-/* Begin with zeros. The caller sets the first two fields. */
+/* Begin with zeros. The caller sets the first three fields. */
 struct waiting {
     bool children_wait;
     bool filters_wait;
+    bool job_has_exited;
 
     bool only_filters; /* the last survey has found no process that could still write to them */
     size_t count;
@@ -39,6 +40,12 @@ bool waiting_holds(struct waiting *w, const struct tree_process *p);
 
 /* True if the process or one above it has waited until this round. */
 bool waiting_has_held(struct waiting *w, const struct tree_process *p);
+
+/* True if the process or one above it is a filter, by the last survey. */
+bool waiting_is_filter(struct waiting *w, const struct tree_process *p);
+
+/* True if the process is a filter of a job now. */
+bool waiting_is_job_filter(int proc_fd, pid_t pid);
 
 /* True if a process waits since this round. */
 bool waiting_holds_any(const struct waiting *w);

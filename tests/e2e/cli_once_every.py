@@ -140,6 +140,27 @@ class OnceEvery(Workers):
         process.communicate(timeout=60)
         self.assertTrue((self.folder / "filtered").exists(), "the filter was cut")
 
+    def is_stopped_as_unhealthy(self, status: int, *flags: str) -> None:
+        """The job exits with 0 at the stop signal."""
+        process = self.machine("a", *flags, job=f"trap 'exit 0' TERM; touch {self.folder}/hangs; sleep 600 & wait")
+        self.ends(process, status, "counts as interrupted despite its status 0")
+        self.ends(self.machine("b"), 75, "by a was interrupted")
+
+    def test_a_job_that_its_check_stops_has_not_succeeded(self) -> None:
+        self.is_stopped_as_unhealthy(75, "--check", f"test ! -e {self.folder}/hangs", "--check-interval=1s", "--check-failures=2")
+
+    def test_a_job_that_its_probe_stops_has_not_succeeded(self) -> None:
+        probe = {"exec": {"command": ["test", "!", "-e", f"{self.folder}/hangs"]}, "periodSeconds": 1, "timeoutSeconds": 60, "failureThreshold": 1}
+        self.is_stopped_as_unhealthy(1, "--liveness-probe", json.dumps(probe))
+
+    @pytest.mark.timed(long_lease=True)
+    def test_a_forced_run_leaves_its_background_processes_a_quarter_of_the_interval(self) -> None:
+        """Half the interval would be 6 s."""
+        process = self.machine("a", "--force", "--stop-timeout=100ms", job="sleep 600 &", every="12s")
+        said = process.communicate(timeout=60)[0]
+        self.assertRegex(said, "background processes [0-3] s after its exit")
+        self.assertEqual(process.returncode, 0, said)
+
     def is_cut_off(self, process: subprocess.Popen[str]) -> None:
         """An outage stops it, and --rerun repeats it."""
         self.fault(action="refuse", code=503)

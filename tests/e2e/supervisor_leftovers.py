@@ -1,5 +1,6 @@
 """The processes that are left when CMD has ended: which signal each gets, and when. Unless a test moves the clock, no timeout helps."""
 import contextlib
+import os
 import signal
 import sys
 import time
@@ -49,6 +50,8 @@ RUN = f"{sys.executable} -S program.py"
 AFTER_READY = "until [ -e ready ]; do sleep 0.01; done"
 AFTER_SIGNAL = "until [ -e got ]; do sleep 0.01; done"
 QUIT, WINCH = (f"stop-signal={int(number)}" for number in (signal.SIGQUIT, signal.SIGWINCH))
+WORK = ": >ready; until [ -e go ]; do sleep 0.01; done"
+SLOW = f"({WORK})"
 CUT = "stopping the job's background processes"
 
 
@@ -78,6 +81,14 @@ def assert_saves(run, wanted, outcome):
     (run.folder / "go").touch()
     run.hears(outcome)
     assert signals(run) == [wanted] and "saved" in run.log(), f"the program must get {wanted} once, and save: {run.log()!r}"
+
+
+def assert_run_ends(run, outcome, status):
+    run.hears(outcome)
+    run.send("done")
+    run.wait("the end of the run", lambda: run.process.poll() is not None)
+    assert run.process.returncode == status, f"status {run.process.returncode}: {run.log()}"
+    assert run.log().count("a filter of the job was stopped") == (status == 75), f"only a cut is logged, once: {run.log()!r}"
 
 
 def assert_signal_comes_at(run, at):
@@ -472,22 +483,92 @@ def test_a_cut_after_a_loss_changes_the_status(steps, status):
 
 
 @pytest.mark.parametrize("stop", ["term", "handover"])
-@pytest.mark.parametrize(("is_cut", "status"), [(True, 75), (False, 0)])
-def test_an_early_cut_in_a_planned_stop_is_no_success(stop, is_cut, status):
-    with finishing("(: >ready; until [ -e go ]; do sleep 0.01; done) & " + AFTER_READY) as run:
+@pytest.mark.parametrize(("text", "is_cut", "status"), [
+    pytest.param(f": | {SLOW}", True, 75, id="filter"),
+    pytest.param(f": | (trap '' TERM; {SLOW})", True, 75, id="killed_filter"),
+    pytest.param(f": | {SLOW}", False, 0, id="finished_filter"),
+    pytest.param(SLOW, True, 0, id="stray"),
+])
+def test_a_planned_stop_costs_the_success_only_if_it_cuts_a_filter(stop, text, is_cut, status):
+    with finishing(f"{text} & {AFTER_READY}") as run:
         if stop == "term":
             run.signal_run(signal.SIGTERM)
         else:
             run.send(stop)
             run.settle()
         if is_cut:
-            run.move_to(run.now + DRAIN_TIMEOUT)
+            run.move_to(run.now + (STOP_TIMEOUT if stop == "term" else DRAIN_TIMEOUT))
+            run.wait("the warning", lambda: CUT in run.log())
         else:
             (run.folder / "go").touch()
-        run.hears("ended")
-        run.send("done")
-        run.wait("the end of the run", lambda: run.process.poll() is not None)
-        assert run.process.returncode == status, f"status {run.process.returncode}: {run.log()}"
+        if status:
+            run.move_to(run.now + STOP_TIMEOUT)
+        assert_run_ends(run, "ended", status)
+
+
+def test_a_filter_that_ends_with_a_stray_process_is_not_cut():
+    with finishing(f"sleep 600 | (: >ready; exec cat) & {AFTER_READY}") as run:
+        run.move_to(run.now + 60 * S)
+        run.signal_run(signal.SIGTERM)
+        assert_run_ends(run, "ended", 0)
+
+
+@pytest.mark.parametrize(("trap", "number", "is_asked", "status"), [
+    pytest.param("", signal.SIGTERM, False, 75, id="term"),
+    pytest.param("", signal.SIGKILL, False, 75, id="kill"),
+    pytest.param("trap 'exit 1' TERM;", signal.SIGTERM, True, 75, id="handler"),
+    pytest.param("trap 'exit 1' TERM;", signal.SIGTERM, False, 0, id="own_failure"),
+])
+def test_a_filter_that_another_process_stops_is_cut(trap, number, is_asked, status):
+    with finishing(f": | ({trap} {WORK}) & echo $! >filter; {AFTER_READY}") as run:
+        run.settle()
+        if is_asked:
+            run.signal_run(signal.SIGTERM)
+        os.kill(int((run.folder / "filter").read_text()), number)
+        assert_run_ends(run, "ended", status)
+
+
+def test_a_pipeline_that_the_job_has_stopped_is_no_filter():
+    """STOP keeps the signal pending until the job has exited."""
+    stopped = "until grep -q stopped /proc/$!/status; do sleep 0.01; done"
+    with finishing(f": | (: >ready; exec sleep 600) & echo $! >filter; {AFTER_READY}; kill -STOP $!; {stopped}; kill $!") as run:
+        run.settle()
+        with contextlib.suppress(ProcessLookupError):  # the kernel continues an orphaned process group
+            os.kill(int((run.folder / "filter").read_text()), signal.SIGCONT)
+        assert_run_ends(run, "ended", 0)
+
+
+@pytest.mark.parametrize("trap", ["", "trap 'exit 0' TERM;"], ids=["plain", "handler"])
+@pytest.mark.parametrize("is_cut", [False, True], ids=["finishes", "cut"])
+def test_the_filter_of_an_evicted_job_has_the_rest_of_the_drain_timeout(trap, is_cut):
+    with script(f"trap 'exit 0' TERM; : | ({trap} {WORK}; echo saved) & wait", "once") as run:
+        cut_at = run.now + DRAIN_TIMEOUT - STOP_TIMEOUT
+        run.signal_run(signal.SIGTERM)
+        await_end_of_cmd(run)
+        for now in (run.now, cut_at - 1):
+            run.move_to(now)
+            time.sleep(0.2)  # the keeper looks at the filter only when it is idle
+        if is_cut:
+            run.move_to(cut_at)
+        else:
+            (run.folder / "go").touch()
+        assert_run_ends(run, "stopped", 75 if is_cut else 0)
+        assert ("saved" in run.log()) != is_cut, f"the filter was cut early: {run.log()!r}"
+
+
+def test_a_filter_in_another_session_finishes():
+    """It closes its input before it has finished."""
+    work = f": >ready; until [ -e close ]; do sleep 0.01; done; exec <&-; : >closed; {WORK}; echo saved"
+    with finishing(f": | setsid sh -c '{work}' & {AFTER_READY}") as run:
+        run.settle()
+        (run.folder / "close").touch()
+        run.wait("the closed input", (run.folder / "closed").exists)
+        for now in (run.now, run.now + 599 * S):
+            run.move_to(now)
+            time.sleep(0.2)
+        (run.folder / "go").touch()
+        assert_run_ends(run, "ended", 0)
+        assert run.log() == "saved\n", f"the filter was cut: {run.log()!r}"
 
 
 def test_a_renewal_after_an_outage_leaves_the_drain_timeout_until_the_kill():

@@ -355,6 +355,8 @@ static void on_message_for_work(struct fake_keeper *k, const struct supervisor_m
         break;
     case SUPERVISOR_STOP:
         k->reason = m->reason;
+        if (k->reason == SUPERVISOR_REASON_CHECK_FAILED || k->reason == SUPERVISOR_REASON_PROBE_FAILED)
+            k->is_cut_off = k->is_cut_off || (k->options->once && k->outcome == SUPERVISOR_OUTCOME_NONE);
         on_stop(k, m);
         break;
     default:

@@ -173,6 +173,17 @@ static void a_retry_that_is_evicted_while_it_watches_is_no_success(void **state)
     EXPECT(b_has_skipped(0));
 }
 
+/* It is a standby, and a standby exits with 0 at TERM. */
+static void a_start_that_waits_to_rerun_exits_with_0_at_term(void **state)
+{
+    (void)state;
+    begin_job(JOB " --rerun", (struct program){ .exits = false });
+    start(b, JOB " --rerun");
+    copy_terminate(b);
+    pass(S);
+    EXPECT(b_has_skipped(0));
+}
+
 /* An operator frees the lock. */
 static void a_start_that_watches_never_takes_a_free_lock(void **state)
 {
@@ -277,6 +288,7 @@ int main(void)
         STORY(a_start_that_is_cut_off_does_not_blame_the_job),
         STORY(the_retry_of_a_killed_job_fails_and_does_not_repeat_it),
         STORY(a_retry_that_is_evicted_while_it_watches_is_no_success),
+        STORY(a_start_that_waits_to_rerun_exits_with_0_at_term),
         STORY(a_start_that_watches_never_takes_a_free_lock),
         STORY(the_retry_of_an_evicted_job_waits_for_its_result),
         STORY(an_evicted_job_that_finishes_its_work_has_succeeded),
