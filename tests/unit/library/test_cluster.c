@@ -177,6 +177,33 @@ static void the_lock_is_released_when_the_listeners_have_returned(void **state)
     world_close(w);
 }
 
+static void the_time_to_stop_follows_the_renewals(void **state)
+{
+    (void)state;
+    struct world *w = world_open();
+    leasehold_cluster *c = open_cluster(w, "a");
+    leasehold_view *v = open_view(c, "g");
+    struct told slow;
+    told_init(&slow);
+    slow.hold = HOLD_END;
+    told_add(&slow, v, false);
+    assert_int_equal(leasehold_cluster_start(c), 0);
+    UNTIL(told_locals(&slow) == 1);
+    await_renewals(w, "g", 1);
+    assert_int_equal(leasehold_view_stop_by_ns(v), 0);
+
+    assert_int_equal(leasehold_view_stop(v), 0);
+    UNTIL(told_is_held(&slow));
+    uint64_t first_ns = leasehold_view_stop_by_ns(v);
+    assert_true(first_ns > 0);
+    UNTIL(leasehold_view_stop_by_ns(v) > first_ns);
+
+    told_let_go(&slow);
+    UNTIL(leasehold_view_stop_by_ns(v) == 0);
+    stop_and_close(c, v);
+    world_close(w);
+}
+
 /* C, c: the cluster is started, stopped; V, v: the view. */
 static void run_step(leasehold_cluster *c, leasehold_view *v, char step)
 {
@@ -694,6 +721,7 @@ int main(void)
         cmocka_unit_test(tells_of_leading_and_releases_on_stop),
         cmocka_unit_test(a_slow_listener_delays_no_renewal),
         cmocka_unit_test(the_lock_is_released_when_the_listeners_have_returned),
+        cmocka_unit_test(the_time_to_stop_follows_the_renewals),
         cmocka_unit_test(any_order_of_starts_and_stops),
         cmocka_unit_test(any_order_with_time_between),
         cmocka_unit_test(everything_from_within_a_listener),
