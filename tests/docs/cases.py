@@ -198,6 +198,24 @@ class Play(World):
         self.assertEqual(self.log().count("ending this process"), 1)
         self.works("second")
 
+    def server_returns_in_step(self) -> None:
+        """The step outlasts the time to stop that was known at the renew deadline."""
+        acquired = self.record("acquireTime")
+        self.fault(action="refuse", token="first")
+        self.logs("the step must stop")
+        self.request("DELETE", "/leasehold/faults")
+        time.sleep(self.case.lease_s / 2)
+        self.assertEqual(self.record("acquireTime"), acquired, "the step was killed, or the lease has expired")
+        with open(self.folder / "first.works") as works, self.assertRaises(BlockingIOError, msg="the step was killed"):
+            fcntl.flock(works, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        self.gate.close()
+        wait_for(lambda: self.record("acquireTime") != acquired, "the next term")
+
+    def outage_kills_step(self) -> None:
+        self.fault(action="refuse", token="first")
+        self.works("second")
+        self.assertIsNone(self.first.poll())
+
     def gunicorn(self) -> None:
         self.addCleanup(self.end, self.first)  # SIGKILL would leave its workers behind
         self.assertEqual("master process" in self.log(), "--preload" in self.case.arguments)
@@ -223,6 +241,8 @@ CASES = {
     "outage": Case(Play.outage, LEASE_S),
     "outage in a long step": Case(Play.outage_in_step, LEASE_S),
     "outage in a long step as PID 1": Case(Play.outage_in_step, LEASE_S, prefix=AS_PID_1),
+    "outage kills a long step": Case(Play.outage_kills_step, LEASE_S),
+    "the server returns in a long step": Case(Play.server_returns_in_step, 15, standby=False),
     "fails as PID 1": Case(Play.fails, prefix=AS_PID_1),
     "hangs as PID 1": Case(Play.hangs, LEASE_S, standby=False, prefix=AS_PID_1),
     "TERM as PID 1": Case(Play.term, prefix=AS_PID_1),

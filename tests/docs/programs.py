@@ -55,6 +55,7 @@ def step_after(pattern: str, statement: str) -> tuple[tuple[str, str], ...]:
 
 
 C_MAIN = """
+#include <err.h>
 #include <leasehold/leasehold.h>
 #include <signal.h>
 #include <sys/wait.h>
@@ -68,27 +69,25 @@ int main(void)
 {
     leasehold_options *o = leasehold_options_new();
     leasehold_options_load_environment(o);
+    OPTION
     leasehold_service_open(&s, o);
     signal(SIGTERM, on_signal);
     leasehold_group_open(&g, s, "reports", LEASEHOLD_CANDIDATE, NULL);
-    leasehold_service_start_thread(s);
+    THREAD
     play();
 }
 """
-C_LOOP = C_MAIN + """
+C_LOOP = C_MAIN.replace("THREAD", "leasehold_service_start_thread(s);").replace("OPTION", "") + """
 static void write_with(const char *token) { STEP; }
 static void play(void) { for (;; usleep(100000)) step(s, g, write_with); }
 """
-C_CHILD = C_MAIN + """
+C_CHILD = C_MAIN.replace("THREAD", "").replace("OPTION", 'leasehold_options_set(o, "extended-events", "yes");') + """
 static pid_t child;
 void work_start(struct work *w, const char *token) { if ((child = fork()) == 0) execl("./step", "step", NULL); }
-void work_end(struct work *w, uint64_t by_ns)
-{
-    for (; waitpid(child, NULL, WNOHANG) == 0; usleep(10000))
-        if (leasehold_service_now_ns(s) >= by_ns)
-            kill(child, SIGKILL);
-}
-static void play(void) { leasehold_service_run(s, on_event, NULL); }
+void work_stop(struct work *w) { warnx("the step must stop"); }
+void work_kill(struct work *w) { kill(child, SIGKILL); }
+bool work_runs(struct work *w) { return waitpid(child, NULL, WNOHANG) == 0; }
+static void play(void) { lead(s, g, NULL); }
 """
 CPP_SERVE = 'BLOCK\nint main() { serve("reports", [](const leasehold::Term &term) { while (term.wait_for(std::chrono::seconds(1))) STEP; }); }'
 GO_MAIN = """package main
@@ -173,7 +172,7 @@ OTHER_OPERATION = ((r"io\.run\(\);", r"auto pending = asio::make_work_guard(io);
 PLAYED = [
     Program("docs/c.md", '"smallest"', "c", C_OBEYS, group="smallest", cases=FIRST),
     Program("docs/c.md", "void step(", "c", frame=C_LOOP),
-    Program("docs/c.md", "work_start", "c", frame=C_CHILD),
+    Program("docs/c.md", "work_start", "c", frame=C_CHILD, cases=(*LONG_STEP, "outage kills a long step", "the server returns in a long step")),
     Program("docs/members.md", "leasehold_roster_open", "c", step_after(r"leasehold_members \*members;", " STEP;"), group="checks"),
     Program("include/leasehold/leasehold.h", "", "c", WRITE + (("leasehold_options [*]o", r"int main(void) { \g<0>"),),
             "#include <leasehold/leasehold.h>\n#define die(why) abort()\nBLOCK }"),
