@@ -119,6 +119,25 @@ func TestTimeLeftInAnOutage(t *testing.T) {
 	})
 }
 
+func TestTimeLeftGrowsIfTheServerReturnsAfterTheRenewDeadline(t *testing.T) {
+	server := leaseholdtest.NewServer(t)
+	inOneTerm(t, server, leasehold.Config{}, func(_ context.Context, term leasehold.Term) {
+		server.Hang(true)
+		server.Advance(10 * time.Second)
+		assertLeft(t, term, 4*time.Second, 5*time.Second)
+
+		server.Hang(false)
+		server.Advance(20 * time.Second)
+		eventually(t, "the time of the last renewal", func() bool { return term.TimeLeft() >= 10*time.Second })
+		if term.Valid() {
+			t.Error("the term goes on")
+		}
+
+		server.Advance(time.Minute) // the renewals of such a stop have a limit
+		assertLeft(t, term, 0, 0)
+	})
+}
+
 func TestTimeLeftInAHandoverUntilTheLockIsLost(t *testing.T) {
 	server := leaseholdtest.NewServer(t)
 	inOneTerm(t, server, leasehold.Config{}, func(ctx context.Context, term leasehold.Term) {
