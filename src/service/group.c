@@ -71,7 +71,8 @@ static bool publish(leasehold_group *g, const struct election_update *u)
     }
     if (!u->extended || g->stopped_term == u->term)
         return true;
-    kill_timer_set(&g->kill_timer, u->kill_at.boot_ns);
+    if (g->paused_term != u->term) /* the election learns of the pause later in this turn, and the timer must stay disarmed */
+        kill_timer_set(&g->kill_timer, u->kill_at.boot_ns);
     return election_state(&g->election) != ELECTION_LEADER || terms_extend(&g->terms, u->stop_at);
 }
 

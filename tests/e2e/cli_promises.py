@@ -197,6 +197,25 @@ class Promises(World):
             self.assertEqual(refused.exception.code, 404, query)
 
     @pytest.mark.timed
+    def test_a_renewed_stop_grants_nothing(self) -> None:
+        """The server is back while the reader of the status file has its time to stop. Only a new term may grant work again."""
+        status = self.folder / "status.json"
+        _, port = self.served("a", "--status-file", status, "--lease-duration", "10s", "--stop-timeout", "6s")
+        wait_for(lambda: ask(port)[0] == 200, "a term")
+        token = ask(port)[1]["fencing_token"]
+        self.fault(action="refuse", code=503)
+        wait_for(lambda: json.loads(status.read_text())["state"] == "stopping", "the end of the term")
+        self.request("DELETE", "/leasehold/faults")
+        wait_for(lambda: "leasehold.dev/stop" in self.lease("g")["metadata"]["annotations"], "a renewal of the stop")
+
+        def leads_again() -> bool:
+            written, answer = json.loads(status.read_text()), ask(port)[1]
+            for said in written, answer:
+                self.assertFalse(said["leading"] and said["fencing_token"] == token, f"the old term is back: {said}")
+            return bool(answer["leading"])
+
+        wait_for(leads_again, "the next term")
+
     def test_who_keeps_asking_does_not_keep_the_lease(self) -> None:
         """The first answer after the request to resign is no, and the lease is released when the last promise is over."""
         _, first = self.served("a")

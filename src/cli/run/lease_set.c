@@ -77,9 +77,13 @@ enum lease_set_order lease_set_step(struct lease_set *set, const struct lease_se
     if (set->state == LEASE_SET_NONE || lease->term != e->term)
         return LEASE_SET_NOTHING; /* about a term that has ended */
 
-    lease->kill_at_ns = e->kill_at_ns;
-    if (e->kind != LEASE_SET_STOP_WORK)
+    /* An order to stop gives the work no more time. If a renewal has come in the same step, the EXTENDED that follows must do that. */
+    if (e->kind == LEASE_SET_STOP_WORK) {
+        lease->kill_at_ns = time_min(lease->kill_at_ns, e->kill_at_ns);
+    } else {
+        lease->kill_at_ns = e->kill_at_ns;
         lease->stop_at_ns = e->stop_at_ns;
+    }
     bool later = set_deadlines(set);
 
     if (e->kind == LEASE_SET_STOP_WORK)

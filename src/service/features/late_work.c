@@ -52,7 +52,7 @@ static void check(struct timer *timer)
     struct late_exit *x = HEAP_OWNER(timer, struct late_exit, timer);
     leasehold_group *g = x->group;
 
-    if (!late_work_check(&x->work, service_now(g->service).boot_ns))
+    if (!late_work_check(&x->work, service_now(g->service).boot_ns, g->service->has_thread))
         timers_set(&g->service->timers, timer, late_work_deadline(&x->work));
     else if (is_known_to_work(g, x->work.term))
         end_process(g);

@@ -25,10 +25,12 @@ int64_t late_work_deadline(const struct late_work *w)
     return w->left_ns > 0 ? w->checked_ns + time_min(w->left_ns, LATE_WORK_PERIOD_NS) : w->limit_ns;
 }
 
-bool late_work_check(struct late_work *w, int64_t now_ns)
+bool late_work_check(struct late_work *w, int64_t now_ns, bool has_thread)
 {
     int64_t passed_ns = now_ns - w->checked_ns;
-    if (passed_ns <= LATE_WORK_FROZEN_NS)
+    if (!has_thread)
+        w->left_ns -= time_min(passed_ns, LATE_WORK_TURN_NS);
+    else if (passed_ns <= LATE_WORK_FROZEN_NS)
         w->left_ns -= passed_ns;
     w->checked_ns = now_ns;
 

@@ -10,8 +10,10 @@
 
 /* While the work has time left, it is checked this often. */
 #define LATE_WORK_PERIOD_NS (100 * NS_PER_MS)
-/* A longer time between two checks shows that the process was frozen. A CPU limit delays a check by up to 100 ms. */
+/* On the service's thread, a longer time between two checks shows that the process was frozen. A CPU limit delays one by up to 100 ms. */
 #define LATE_WORK_FROZEN_NS (300 * NS_PER_MS)
+/* Without that thread, a slow event loop looks like a frozen process. So each time between two checks counts, but only up to this. */
+#define LATE_WORK_TURN_NS NS_PER_S
 
 /* Begins with zeros. */
 struct late_work {
@@ -27,7 +29,7 @@ void late_work_update(struct late_work *w, const struct election_settings *s, co
 /* Returns when to call late_work_check(), or LEASEHOLD_NEVER. */
 int64_t late_work_deadline(const struct late_work *w);
 
-/* Counts the time since the last check. Returns true if the work is late. */
-bool late_work_check(struct late_work *w, int64_t now_ns);
+/* Counts the time since the last check. `has_thread`: the service has its own thread. Returns true if the work is late. */
+bool late_work_check(struct late_work *w, int64_t now_ns, bool has_thread);
 
 #endif

@@ -154,6 +154,24 @@ static void the_second_lease_can_be_waived(void **unused)
            "S E");
 }
 
+/* An answer that comes just after the end of the term causes both events, with the same kill time. */
+static void a_renewal_that_comes_with_the_stop_is_passed_on(void **unused)
+{
+    (void)unused;
+    struct lease_set set = { .state = LEASE_SET_NONE };
+    struct lease_set_event e = { .kind = LEASE_SET_STARTED_LEADING, .term = 7, .stop_at_ns = 8, .kill_at_ns = 10 };
+    assert_int_equal(lease_set_step(&set, &e), LEASE_SET_START);
+
+    e.kind = LEASE_SET_STOP_WORK;
+    e.urgency = LEASE_SET_AFTER_LOSS;
+    e.kill_at_ns = 13;
+    assert_int_equal(lease_set_step(&set, &e), LEASE_SET_STOP);
+
+    e.kind = LEASE_SET_EXTENDED;
+    assert_int_equal(lease_set_step(&set, &e), LEASE_SET_EXTEND);
+    assert_int_equal(set.kill_at_ns, 13);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -164,6 +182,7 @@ int main(void)
         cmocka_unit_test(frozen_work_continues_when_both_leases_are_renewed),
         cmocka_unit_test(frozen_work_is_killed_if_either_lease_is_given_up),
         cmocka_unit_test(the_second_lease_can_be_waived),
+        cmocka_unit_test(a_renewal_that_comes_with_the_stop_is_passed_on),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,6 +12,7 @@
 
 #include <cmocka.h>
 
+#include "service_state/state.h"
 #include "settings/options.h"
 #include "world.h"
 
@@ -61,6 +62,7 @@ static _Noreturn void play(const struct program *p)
     assert_int_equal(leasehold_service_open(&s, o), 0);
     assert_int_equal(leasehold_group_open(&g, s, "demo", LEASEHOLD_CANDIDATE, NULL), 0);
     assert_int_equal(leasehold_service_start_thread(s), 0);
+    assert_true(s->has_thread); /* otherwise the time at a breakpoint would count */
     await_leading(g, true);
     p->begin(s);
 

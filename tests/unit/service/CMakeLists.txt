@@ -1,4 +1,4 @@
-foreach(name restored requests wait_reports answers watch watch_together events statistics shared handover metrics once_every heirs)
+foreach(name restored requests wait_reports answers watch watch_together events statistics shared handover metrics once_every heirs renewed_stop)
   leasehold_unit_test(service ${name})
   target_sources(test_service_${name} PRIVATE script.c)
 endforeach()

@@ -297,11 +297,53 @@ struct call *script_lead(struct script *w)
     script_stream_open(w, watch);
     script_answer(w, get, 404, script_absent);
     struct call *post = script_take(w, "POST", "/leases");
-    script_answer(w, post, 201, script_stored(post, 10));
+    w->stored = post;
+    w->version = 10;
+    script_answer(w, post, 201, script_stored(post, w->version));
     const leasehold_event *e = script_event(w, LEASEHOLD_EVENT_STARTED_LEADING);
     assert_string_equal(leasehold_event_token(e), "10");
     script_event(w, LEASEHOLD_EVENT_LEADER_CHANGED);
     script_no_event(w);
     script_nothing(w);
     return watch;
+}
+
+static void serve_call(struct script *w, struct call *c, bool is_up)
+{
+    if (!c->waits || c->request.stream)
+        return;
+    if (!is_up) {
+        script_fail(w, c, TRANSPORT_NOT_SENT, "cannot connect");
+        return;
+    }
+
+    if (c->body) {
+        w->stored = c;
+        w->version++;
+    }
+    script_answer(w, c, 200, script_stored(w->stored, w->version));
+}
+
+void script_serve(struct script *w, bool is_up)
+{
+    while (w->taken < w->count)
+        serve_call(w, &w->calls[w->taken++], is_up);
+}
+
+struct call *script_end_term(struct script *w, const leasehold_group *g)
+{
+    enum { STEP_MS = 10, LIMIT_MS = 60000 };
+    for (int ms = 0; ms < LIMIT_MS; ms += STEP_MS) {
+        script_advance(w, STEP_MS);
+        while (w->taken < w->count) {
+            struct call *c = &w->calls[w->taken];
+            bool has_ended = !leasehold_group_is_leading(g);
+            if (has_ended && c->body)
+                return c;
+            w->taken++;
+            serve_call(w, c, has_ended);
+        }
+    }
+    fail_msg("the stop is not renewed");
+    return NULL;
 }

@@ -30,7 +30,9 @@ struct script {
     char told[1024], told_to[64]; /* the last message to another candidate */
     struct call calls[SCRIPT_CALLS];
     size_t count;
-    size_t taken; /* calls before this one were looked at */
+    size_t taken;        /* calls before this one were looked at */
+    struct call *stored; /* the last write that script_lead() or script_serve() has accepted */
+    unsigned version;    /* of that write */
 };
 
 /* With one option set, or NULL. */
@@ -76,5 +78,10 @@ void script_no_event(struct script *w);
 
 /* GET answered 404, POST answered, STARTED_LEADING read. Returns the watch. */
 struct call *script_lead(struct script *w);
+/* After script_lead(): answers all reads and writes of the lease that wait. If the server is not up, they fail. */
+void script_serve(struct script *w, bool is_up);
+/* After script_lead(): an outage ends the term of `g`, and the server is back at once. Returns the first renewal of the stop, which still
+ * waits for its answer. */
+struct call *script_end_term(struct script *w, const leasehold_group *g);
 
 #endif

@@ -13,11 +13,13 @@ enum { STOP_MS = 10000, KILL_MS = 14200, END_MS = 600000, NEVER = -1 };
 
 static const struct election_settings settings = { .stop_timeout_ns = 4 * NS_PER_S, .kill_margin_ns = 500 * NS_PER_MS };
 static struct late_work work;
+static bool has_thread;
 
 static int forget(void **state)
 {
     (void)state;
     work = (struct late_work){ .term = 0 };
+    has_thread = true;
     return 0;
 }
 
@@ -43,7 +45,7 @@ static int64_t runs(int from_ms, int until_ms)
 {
     int64_t now_ns;
     while ((now_ns = time_max(late_work_deadline(&work), from_ms * NS_PER_MS)) <= until_ms * NS_PER_MS)
-        if (late_work_check(&work, now_ns))
+        if (late_work_check(&work, now_ns, has_thread))
             return now_ns / NS_PER_MS;
     return NEVER;
 }
@@ -143,6 +145,18 @@ static void a_delayed_check_counts_up_to_the_limit(void **state)
     assert_int_equal(runs(frozen_ms + 1, END_MS), frozen_ms + 1 + 4250);
 }
 
+static void without_a_thread_a_long_turn_counts_up_to_the_limit(void **state)
+{
+    (void)state;
+    const int turn_ms = LATE_WORK_TURN_NS / NS_PER_MS, gaps_ms[] = { turn_ms, turn_ms + 1, 60000 };
+    has_thread = false;
+    for (size_t i = 0; i < sizeof gaps_ms / sizeof *gaps_ms; i++) {
+        work = (struct late_work){ .term = 0 };
+        loses(0);
+        assert_int_equal(runs(gaps_ms[i], END_MS), gaps_ms[i] - turn_ms + 4250);
+    }
+}
+
 static void each_term_has_its_own_time(void **state)
 {
     (void)state;
@@ -166,6 +180,7 @@ int main(void)
         cmocka_unit_test_setup(after_a_breakpoint_the_work_has_its_time_to_stop, forget),
         cmocka_unit_test_setup(single_steps_of_a_debugger_use_up_no_time, forget),
         cmocka_unit_test_setup(a_delayed_check_counts_up_to_the_limit, forget),
+        cmocka_unit_test_setup(without_a_thread_a_long_turn_counts_up_to_the_limit, forget),
         cmocka_unit_test_setup(each_term_has_its_own_time, forget),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

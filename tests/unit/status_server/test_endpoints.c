@@ -144,6 +144,29 @@ static void answers_follow_the_election(void **state)
     script_close(w);
 }
 
+static void a_renewed_stop_is_not_leading(void **state)
+{
+    (void)state;
+    struct script *w = script_open("statistics", "yes");
+    leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
+    struct status_server *p = serve(g);
+    script_lead(w);
+    script_end_term(w, g);
+
+    for (int seconds = 0; seconds < 20; seconds++) {
+        script_serve(w, true);
+        get(p, "/leader");
+        is("HTTP/1.1 503", "\"leading\":false");
+        get(p, "/metrics");
+        is("HTTP/1.1 200", "\nleader_election_master_status{name=\"g\"} 0\n");
+        script_advance(w, 1000);
+    }
+    assert_true(w->version > 12); /* it was renewed several times */
+    status_server_close(p);
+    leasehold_group_unref(g);
+    script_close(w);
+}
+
 static void a_metric_shows_failing_requests_until_one_is_answered(void **state)
 {
     (void)state;
@@ -356,6 +379,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(answers_follow_the_election),
+        cmocka_unit_test(a_renewed_stop_is_not_leading),
         cmocka_unit_test(a_metric_shows_failing_requests_until_one_is_answered),
         cmocka_unit_test(only_probes_show_that_the_kubelet_runs),
         cmocka_unit_test(programs_get_the_same_metrics),
