@@ -143,7 +143,9 @@ static void holds_stdio(leasehold_service *s)
 {
     reads_events(s);
     assert_int_equal(atexit(exit_wrongly), 0);
+#ifndef __SANITIZE_THREAD__ /* it replaces _exit(2) by a function that flushes stderr */
     flockfile(stderr);
+#endif
 }
 
 static void fills_stderr(leasehold_service *s)
