@@ -46,11 +46,12 @@ static unsigned dice, lateness_ms, terms;
 static atomic_size_t members_seen, notifications;
 
 #ifdef __SANITIZE_THREAD__
-/* libcurl closes sockets without notice. These calls expect that, and so may get the number of another thread's file. */
+/* libcurl closes sockets without notice. These calls expect that, and so may get the number of another thread's file.
+ * The library joins the thread of a view when the next view or the cluster ends, and the host may exit before that. */
 const char *__tsan_default_suppressions(void);
 __attribute__((visibility("default"))) const char *__tsan_default_suppressions(void)
 {
-    return "race:socket_is_gone\nrace:epoll_ctl\n";
+    return "race:socket_is_gone\nrace:epoll_ctl\nthread:view_thread_start\n";
 }
 #endif
 
