@@ -53,7 +53,7 @@ from preflight import (
     without_a_manifest,
 )
 from prometheus_server import Prometheus
-from redis_outage import redis_in_an_outage
+from redis_life import redis_life
 from serving import serving
 from spring import spring_kotlin_without_history, spring_life
 from story import Played, Story
@@ -359,7 +359,7 @@ def kubeconfigs(place: Place) -> None:
 LONG_TESTS: tuple[Test, ...] = (spring_life, celery_beat, guides, alerts, alerts_without_pods, camel_rollout, applied_deployment, applied_stateful_set,
                                 hardened_with_kill, hardened_without_kill, preflight_stops_a_conversion, preflight_of_a_converted_workload, way_back,
                                 preflight_with_helm3, preflight_with_helm4, without_a_manifest, serving, spring_kotlin_without_history,
-                                redis_in_an_outage)
+                                redis_life)
 TESTS: tuple[Test, ...] = (fast_failover, zone, service, sidecar, sidecar_contrib, sidecar_check, owned_lease, rollout, crash_release, removal, stop_signal, one_of,
                            slots, configmap, pod_age, kubeconfigs, hung_webhook, invalid_label, preflight_judge, stopped_kubelet, cut_off_kubelet)
 
