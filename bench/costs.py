@@ -12,9 +12,8 @@ from fleet import PATIENCE_S, ClientGo, Fleet, Ours, OursFast, OursInjected
 from support.process import name_of, tree_of, wait_for
 from support.proxy import Proxy
 
-REPLICAS = (3, 4, 11, 51)  # three as people run them; a leader with 3, 10 and 50 standbys
+REPLICAS = (3, 11, 51)  # three as people run them; a leader with 10 and 50 standbys
 SETTLE_S = 10
-COUNTED = (Ours, OursInjected, OursFast, ClientGo)
 
 
 @contextlib.contextmanager
@@ -46,11 +45,12 @@ def asked(server):
 
 def requests(bench, seconds):
     """What comes to the server in a minute from a leader and its standbys: requests by its audit log, bytes of TCP both ways by a proxy."""
-    found = {kind.kind: [] for kind in COUNTED}
+    counted = [*bench.defaults, Ours, OursInjected, OursFast, ClientGo]
+    found = {kind.kind: [] for kind in counted}
     with audited(bench.server), contextlib.ExitStack() as ends:
         fleets = []
         for count in REPLICAS:
-            for kind in COUNTED:
+            for kind in counted:
                 proxy = ends.enter_context(Proxy(bench.server.port))
                 fleets.append(led_fleet(kind, bench, f"requests-{count}", count, proxy=proxy))
                 ends.callback(fleets[-1].close)

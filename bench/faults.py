@@ -30,7 +30,7 @@ from typing import Any, Callable
 
 import peers
 import results
-from fleet import PATIENCE_S, ClientGo, Fleet, Ours, OursFast, OursInjected, OursOutliving, OursPausing, Standing
+from fleet import PATIENCE_S, ClientGo, Fleet, Ours, OursDefault, OursFast, OursInjected, OursOutliving, OursPausing, Standing
 from interop.electors import client_go
 from interop.realserver import RESTRICTED, ApiError, RealServer
 from interop.stages_world import SECOND, boot_ns
@@ -61,7 +61,7 @@ class RestartingClientGo(ClientGo):
     command = staticmethod(client_go("elector", "-release-on-cancel", "-request-timeout", "5s", "-new-identity"))
 
 
-COLUMNS = {kind.kind: kind for kind in (Ours, OursInjected, OursPausing, OursOutliving, OursFast, LimitedClientGo, UnreleasingClientGo)}
+COLUMNS = {kind.kind: kind for kind in (OursDefault, Ours, OursInjected, OursPausing, OursOutliving, OursFast, LimitedClientGo, UnreleasingClientGo)}
 KINDS = COLUMNS | {RestartingClientGo.kind: RestartingClientGo}
 STEADY_S = 4  # so long each group has had one worker when a fault begins
 PAUSE_S = 0.3  # a worker without a stamp for longer does not work

@@ -109,12 +109,17 @@ def times_of(stand):
     return [word for name, time_ms in times for word in (name, f"{time_ms}ms")]
 
 
-def ours(program, *more):
+def by_default(program, *more):
     def command(stand):
-        lease_of_peers = () if times_of(stand) else ("--stop-timeout=4s",)  # the default lease would grow beyond 15 s
         return [program, "run", stand.lock, "--kubeconfig", stand.kubeconfig, "-n", NAMESPACE, "--lock", "lease", "--identity", stand.identity,
-                *times_of(stand), *lease_of_peers, *more,
-                "--", *((stand.stamper, stand.stamps) if stand.stamps else ("sleep", "infinity"))]
+                *times_of(stand), *more, "--", *((stand.stamper, stand.stamps) if stand.stamps else ("sleep", "infinity"))]
+    return command
+
+
+def ours(program, *more):
+    """With the lease of the peers. The default lease would grow beyond their 15 s."""
+    def command(stand):
+        return by_default(program, *(() if times_of(stand) else ("--stop-timeout=4s",)), *more)(stand)
     return command
 
 
@@ -125,6 +130,16 @@ def with_options(words, *options):
 
 class Ours(Candidate):
     kind = "leasehold"
+
+
+class OursDefault(Candidate):
+    kind = "leasehold-default"
+
+
+class OursOld(Candidate):
+    """Another build, with its defaults."""
+
+    kind = "leasehold-old"
 
 
 class OursStatic(Candidate):
@@ -218,7 +233,8 @@ class OursInjected(OursReleased):
     kind = "leasehold-injected"
 
     def command(self, stand: Stand) -> list[Any]:
-        return with_options(super().command(stand), "--http=127.0.0.1:0", "--drain-timeout=30s", f"--revision={self.fleet.revision}")
+        return by_default(self.program, "--local-lock", self.lock_of(stand.identity), "--http=127.0.0.1:0", "--drain-timeout=30s",
+                          f"--revision={self.fleet.revision}")(stand)
 
     def is_ready(self) -> bool:
         port = re.search(r"serving on port (\d+)\n", self.text())

@@ -12,7 +12,7 @@ import ssl
 import time
 from operator import methodcaller
 
-from fleet import PATIENCE_S, SLOW, Camel, ClientGo, Fleet, Ours, OursCold, OursStatic, OursWarm, Standing, strike
+from fleet import PATIENCE_S, SLOW, Camel, ClientGo, Fleet, Ours, OursCold, OursDefault, OursOld, OursStatic, OursWarm, Standing, strike
 from interop.realserver import RESTRICTED
 from interop.stages_world import SECOND, boot_ns
 from support.process import wait_for
@@ -25,7 +25,7 @@ GOES_ON_S = 5  # work from before an outage that is still there so long after it
 STOPS_WITHIN_S = 15  # what still works then, beside another, counts so much
 
 
-def gather(pairs, kinds=(Ours, OursStatic, ClientGo, *SLOW)):
+def gather(pairs, kinds=(OursDefault, Ours, OursOld, OursStatic, ClientGo, *SLOW)):
     """[(kind, ns)] as {kind: [ms]}, always in the same order."""
     found = {kind: [round(ns / 1e6, 3) for one, ns in pairs if one is kind] for kind in kinds}
     return {kind.kind: values for kind, values in found.items() if values}
@@ -63,7 +63,7 @@ def handovers(bench, name, rounds):
     idle, as the elector's is, the others back to back."""
     asked, put = [], Put(bench.server, f"put-{name}")
     idle, busy = [], []
-    with Standing(bench, name, PAIR) as fleets:
+    with Standing(bench, name, [*bench.defaults, *PAIR]) as fleets:
         for _ in range(rounds):
             for fleet in random.sample(fleets, len(fleets)):
                 time.sleep(0.5)  # the one that was added last has started
@@ -92,13 +92,14 @@ def crash(bench, rounds):
     crashes, late, workers = [], [], []
 
     def kill(leader):
+        """Returns the end of its lease."""
         leader.crash()
-        return leader.fleet.renewed_ns()
+        return leader.fleet.renewed_ns() + bench.server.lease(leader.fleet.lock)["spec"]["leaseDurationSeconds"] * SECOND
 
     def kill_worker(leader):
         os.kill(leader.worker(), signal.SIGKILL)
 
-    with Standing(bench, "crash", PAIR * 3) as fleets, Standing(bench, "worker", [Ours] * 3) as others:
+    with Standing(bench, "crash", (OursDefault, *PAIR) * 3) as fleets, Standing(bench, "worker", [Ours] * 3) as others:
         for _ in range(max(2, rounds // 4)):
             for blow in strike(fleets + others, lambda leader: (kill_worker if leader.fleet in others else kill)(leader), RETRY_S):
                 gap = blow.fleet.kind, blow.next - blow.last()
@@ -106,7 +107,7 @@ def crash(bench, rounds):
                     workers.append(gap)
                 else:
                     crashes.append(gap)
-                    late.append((blow.fleet.kind, blow.next - blow.found - blow.fleet.settings[0] * SECOND))
+                    late.append((blow.fleet.kind, blow.next - blow.found))
                 blow.fleet.replace(blow.leader)
     workers += [gap for gap in crashes if gap[0] is ClientGo]
     with Standing(bench, "crash-slow", SLOW) as fleets:

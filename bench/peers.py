@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
 """Leasehold beside the electors of today on one kube-apiserver with etcd, in one run: tables on stdout, all values as JSON.
 
-    tests/python bench/peers.py --build build/release [--static build/static/leasehold] [--only handover,crash] [--rounds N] [--seconds N] [--seed N] [--json FOLDER]
+    tests/python bench/peers.py --build build/release [--static build/static/leasehold] [--old BUILD] [--only handover,crash] [--rounds N]
+                                [--seconds N] [--seed N] [--json FOLDER]
 
 Every figure comes from the workers' stamps (CLOCK_BOOTTIME), the server's own audit log, a proxy's count of bytes, or /proc; nothing from what
 an elector says of itself. Lease, renew deadline and retry are 15, 10 and 2 s for all of them, where a leader freezes or hangs 5, 3 and 1 s.
+Only `leasehold-default` and `leasehold-old` have their own defaults.
 """
 import argparse
 import os
@@ -18,7 +20,7 @@ import time
 import costs
 import measures
 import results
-from fleet import ClientGo, LibraryReleased, Ours, OursCold, OursPausing, OursStatic, OursWarm, Released, loading, ours
+from fleet import ClientGo, LibraryReleased, Ours, OursCold, OursDefault, OursOld, OursPausing, OursStatic, OursWarm, Released, by_default, loading, ours
 from interop.electors import cached
 from interop.realserver import RESTRICTED, ApiError, RealServer, programs
 from pictures import TITLES
@@ -33,13 +35,17 @@ COSTS = {function.__name__: function for function in (costs.requests, costs.reso
 class Bench:
     """What the measures need: the server, a folder, the worker, and the programs that are compared as such."""
 
-    def __init__(self, options, server, folder):
+    def __init__(self, options, server, folder, old=None):
         self.server, self.folder = server, pathlib.Path(folder)
         build = pathlib.Path(options.build).resolve(strict=True)
         self.stamper = build / "stamper"
-        stripped = self.folder / "leasehold"
-        subprocess.run(["strip", "-o", stripped, build / "leasehold"], check=True)
-        self.programs = {Ours: stripped, ClientGo: cached(programs, "elector") / "elector"}
+        stripped = self.strip(build, OursDefault)
+        self.programs = {OursDefault: stripped, Ours: stripped, ClientGo: cached(programs, "elector") / "elector"}
+        if old:
+            self.programs[OursOld] = self.strip(old, OursOld)
+        self.defaults = [kind for kind in (OursDefault, OursOld) if kind in self.programs]
+        for kind in self.defaults:
+            kind.command = staticmethod(by_default(self.programs[kind]))
         if options.static:
             self.programs[OursStatic] = pathlib.Path(options.static).resolve(strict=True)
         for kind in {Ours, OursStatic} & set(self.programs):
@@ -48,6 +54,13 @@ class Bench:
         OursCold.command, OursWarm.command = staticmethod(loading(stripped)), staticmethod(loading(stripped, "--warm"))
         Released.program, LibraryReleased.worker_program = stripped, build / "library_stamper"
         self.grant()
+
+    def strip(self, build, kind):
+        """Returns a copy of its program without symbols."""
+        path = self.folder / "programs" / kind.kind / "leasehold"
+        path.parent.mkdir(parents=True)
+        subprocess.run(["strip", "-o", path, build / "leasehold"], check=True)
+        return path
 
     def grant(self):
         """The candidates are a user of their own, whom the audit log knows; each lock has a name of its own, so they may do all."""
@@ -84,6 +97,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__.split("\n\n")[0])
     parser.add_argument("--build", required=True)
     parser.add_argument("--static", help="a second program of ours")
+    parser.add_argument("--old", type=pathlib.Path, metavar="BUILD", help="an earlier release, for the handover, the start and the costs")
     parser.add_argument("--only", default=",".join([*TIMES, *COSTS]))
     parser.add_argument("--rounds", type=int, default=20, help="of a handover; what takes longer has fewer")
     parser.add_argument("--seconds", type=float, default=60, help="for which costs are counted")
@@ -99,7 +113,7 @@ def main():
     machine, values, failed = results.machine(), {}, []
     print(f"{machine}; seed {options.seed}; {time.strftime('%Y-%m-%d')}")
     with tempfile.TemporaryDirectory(prefix="leasehold-bench-") as folder, RealServer() as server:
-        bench = Bench(options, server, folder)
+        bench = Bench(options, server, folder, options.old)
         for name in wanted:
             began = time.monotonic()
             try:

@@ -21,7 +21,7 @@ from interop.stages_world import boot_ns
 from measures import RETRY_S
 from support.process import wait_for
 
-KINDS = ["leasehold-fast", "leasehold", "client-go", "client-go-restarting"]
+KINDS = ["leasehold-fast", "leasehold-default", "leasehold", "client-go", "client-go-restarting"]
 FAULT_S = 30
 
 

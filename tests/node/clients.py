@@ -156,7 +156,7 @@ STORIES: tuple[Story, ...] = (rollback, exits, other_container, unready, never_r
 def play(story: Story, place: Place) -> None:
     site = Website(place, wrapped=True)
     if story is rollback:  # Helm returns to the options of the installation
-        site.more_options = ("--trial-timeout=30s",)
+        site.options += ("--trial-timeout=30s",)
     with site.in_use():
         story(site)
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The node of the worker fails on the three sides of table.py, which runs this in namespaces of its own.
+"""The node of the worker fails on the four sides of table.py, which runs this in namespaces of its own.
 
 With its default times, Kubernetes replaces the Pods of that node only after six minutes.
 """
@@ -12,7 +12,7 @@ import sys
 import time
 from collections.abc import Callable, Iterator, Sequence
 
-from meter import SIDES, Meter, Side, await_quiet, install, moment, parser_of
+from meter import DEFAULTS, LEASEHOLD, SIDES, Meter, Side, await_quiet, install, moment, parser_of
 from node import SECOND, Node
 from place import PATIENCE_S, ensure, now
 from support.process import wait_for
@@ -20,7 +20,7 @@ from website import Website
 
 EVICTION_S = 450  # Kubernetes needs about 350
 STAYS_CUT_S = 60  # after the replacement
-FAILOVER_S = 35  # a lease is 15 s. Kubernetes itself takes the lost Pod out of the Service after 40 s at the earliest
+FAILOVER_S = {LEASEHOLD: 35, DEFAULTS: 62}  # the lease and 20 s. Kubernetes itself takes the lost Pod out of the Service after 40 s at the earliest
 BRIEF_CUT_S = 120
 WATCH_S = 70  # after its return, the former leader may wait for 64 s before it retries a patch
 RETURN_S = 5
@@ -70,7 +70,7 @@ def await_replacement(side: Side) -> None:
 def check_failover(meter: Meter, side: Side, since: float) -> None:
     last_s = side.client.last_failure_s(since)
     meter.check(side, last_s > 0, "no request has failed")
-    meter.check(side, last_s < FAILOVER_S or not side.wrapped, f"requests have failed until {last_s:.1f} s after the loss")
+    meter.check(side, not side.wrapped or last_s < FAILOVER_S[side.kind], f"requests have failed until {last_s:.1f} s after the loss")
 
 
 def lost(node: Node, meter: Meter, sides: list[Side]) -> None:

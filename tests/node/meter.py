@@ -1,4 +1,4 @@
-"""The three sides of table.py, and the figures of one event on one side."""
+"""The four sides of table.py, and the figures of one event on one side."""
 from __future__ import annotations
 
 import argparse
@@ -23,7 +23,7 @@ from website import Website
 sys.path.append(str(REPOSITORY / "bench"))
 import results
 
-ROLLING, RECREATE, LEASEHOLD = SIDES = "rolling-update", "recreate", "leasehold"
+ROLLING, RECREATE, DEFAULTS, LEASEHOLD = SIDES = "rolling-update", "recreate", "leasehold-default", "leasehold"  # the last has a lease of 15 s
 INSTALL_EVERY_S = 2
 QUIET_PERCENT = 70
 QUIET_PATIENCE_S = 15
@@ -31,10 +31,12 @@ QUIET_PATIENCE_S = 15
 
 class Side(Website):
     def __init__(self, node: Node, event: str, kind: str) -> None:
-        super().__init__(Place(node, f"{event}-{kind}"), wrapped=kind == LEASEHOLD)
+        super().__init__(Place(node, f"{event}-{kind}"), wrapped=kind in (DEFAULTS, LEASEHOLD))
         self.event, self.kind = event, kind
         if kind == RECREATE:
             self.values["strategy"] = {"type": "Recreate"}
+        if kind == DEFAULTS:
+            self.options = ()
 
 
 class Moment(NamedTuple):

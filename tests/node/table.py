@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The README's table: the seconds of failed requests, and with two copies, of two plain Deployments and Leasehold (`make node-table`).
+"""The README's table: the seconds of failed requests, and with two copies, of two plain Deployments and two of Leasehold (`make node-table`).
 
     tests/python tests/node/table.py BUILD LEASEHOLD --json FOLDER [--only lost,cut] [--rounds 1] [--toleration 5]
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Good and broken upgrades on the three sides of table.py, which runs this in namespaces of its own.
+"""Good and broken upgrades on the four sides of table.py, which runs this in namespaces of its own.
 
 Each event has a release on each side. All releases wait at the same time, but a timetable gives each command of Helm a slot of its own.
 """
@@ -13,17 +13,17 @@ import sys
 from collections.abc import Iterator
 
 from application import NAME
-from meter import ROLLING, SIDES, Meter, Side, await_quiet, install, moment, parser_of, sleep_until
+from meter import DEFAULTS, LEASEHOLD, ROLLING, SIDES, Meter, Side, await_quiet, install, moment, parser_of, sleep_until
 from node import Node
 from place import ensure, now
 from website import STEADY_S
 
 BROKEN = {"unready": "2", "exits": "exits"}  # the version of each event
-TIMETABLE = (*BROKEN, "rollout")  # their upgrades take the slots 0 to 8, and the rollbacks 10 to 15
-SLOT_S = 6
-ROUND_S = 18 * SLOT_S
-ROLLBACK_S = 10 * SLOT_S  # after the upgrade, on all sides. Leasehold ends a trial after about 45 s
-OVERLOAD_ROUND_S = 36
+TIMETABLE = (*BROKEN, "rollout")  # their upgrades take the slots 0 to 11, and the rollbacks 12 to 19
+SLOT_S = 5
+ROUND_S = 23 * SLOT_S
+ROLLBACK_S = 12 * SLOT_S  # after the upgrade, on all sides. With --trial-timeout=30s, Leasehold ends a trial after about 45 s
+OVERLOAD_ROUND_S = 48
 OVERLOAD_ROUNDS = 3
 LOOPS_PER_CORE = 4
 
@@ -60,7 +60,8 @@ def broken_upgrade(meter: Meter, side: Side, number: int) -> None:
 
     runs = side.event == "unready"  # an nginx that exits may do so between two samples
     meter.record(side, began, copies=2 if runs else 1, overlaps=runs and side.kind == ROLLING)
-    meter.check(side, serving == {"1"} or not side.wrapped, "the old version did not serve again before the rollback")
+    falls_back = side.wrapped and not (runs and side.kind == DEFAULTS)  # the default trial lasts beyond the rollback
+    meter.check(side, serving == {"1"} or not falls_back, "the old version did not serve again before the rollback")
 
 
 def play(meter: Meter, sides: list[Side], rounds: int, round_s: int, **more: float) -> None:
@@ -117,7 +118,8 @@ def main() -> int:
         for side in sides:
             if side.event == "unready":
                 side.spoil(BROKEN["unready"])
-                side.more_options = ("--trial-timeout=30s",)
+                if side.kind == LEASEHOLD:
+                    side.options += ("--trial-timeout=30s",)
         meter = Meter(options.json)
         await_quiet()
 

@@ -95,7 +95,7 @@ class Website(Release):
     """The chart has a readiness probe and no other. Unlike that of `helm create`, it can add containers and set the strategy."""
     program = "website"
 
-    more_options: tuple[str, ...] = ()  # of `inject`
+    options: tuple[str, ...] = ("--stop-timeout=4s",)  # of `inject`. This one keeps the lease at 15 s
 
     def __init__(self, place: Place, wrapped: bool) -> None:
         super().__init__(place, 3, wrapped)
@@ -129,7 +129,7 @@ class Website(Release):
             self.client.ended.set()
 
     def usual_flags(self) -> list[str]:
-        return self.post_renderer(f"--replicas={self.replicas}", f"--container={NAME}", "--stop-timeout=4s", *self.more_options) if self.wrapped else []
+        return self.post_renderer(f"--replicas={self.replicas}", f"--container={NAME}", *self.options) if self.wrapped else []
 
     def await_version(self, version: str) -> None:
         """Waits until its Pods are available, all others have gone, and it answers."""
