@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What happens to the leader's Pod, and how long nobody works then: a table of docs/benchmarks.md (`make node-faults`).
+"""What happens to the leader's Pod, and how long nobody works then (`make node-faults`).
 
     tests/python tests/node/run.py tests/node/faults.py BUILD LEASEHOLD [--only "evicted,killed"] [--rounds N]
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Failed requests after an outage of the API server, beside those with a Pod that stays ready (docs/benchmarks.md).
+"""Failed requests after an outage of the API server, beside those with a Pod that stays ready.
 
     tests/python tests/node/run.py tests/node/recovery.py BUILD LEASEHOLD [--rounds N]
 
