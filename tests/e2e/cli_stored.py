@@ -284,13 +284,14 @@ def await_readiness(candidate, pattern):
 @stored("proofs, released")
 def test_a_new_revision_keeps_the_proofs(w):
     """The times to start and to stop are only advice, which a version may drop."""
-    def revisions(status):
-        return status.get("proven_revisions"), [(trial["revision"], trial["count"]) for trial in status.get("trials", [])]
+    def revisions():
+        """The trials come from the note, since `status` hides them after a day."""
+        return w.status().get("proven_revisions"), [(trial["revision"], trial["trials"]) for trial in w.note("proofs")["tried"]]
 
-    assert revisions(w.status()) == (["two", "one"], [("bad", 1)]), w.status()
+    assert revisions() == (["two", "one"], [("bad", 1)]), w.status()
     three = start_revision(w, "three", "--healthy-after", "200ms")
     w.leads(three)
-    wait_for(lambda: revisions(w.status()) == (["three", "two", "one"], [("bad", 1)]), lambda: f"three proofs in {w.status()}", every_s=0.3)
+    wait_for(lambda: revisions() == (["three", "two", "one"], [("bad", 1)]), lambda: f"three proofs in {w.status()}", every_s=0.3)
 
     before, now = note_of(w.old, "proofs"), w.note("proofs")
     times = {one["revision"]: one["at"] for one in before["proven"] + before["tried"] if "at" in one}
