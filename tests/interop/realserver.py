@@ -168,17 +168,23 @@ class RealServer:
         self.frozen = False
 
     def wait_ready(self):
+        failure = None
+
         def ready():
+            nonlocal failure
             if self.apiserver.poll() is not None:
                 raise RuntimeError(f"kube-apiserver ended with {self.apiserver.returncode}:\n{self._tail('apiserver.log')}")
             try:
                 self.request("GET", "/readyz")
                 self.request("GET", f"/api/v1/namespaces/{NAMESPACE}")
                 return True
-            except (OSError, http.client.HTTPException, ApiError):
+            except ssl.SSLCertVerificationError:
+                raise  # no wait cures this
+            except (OSError, http.client.HTTPException, ApiError) as error:
+                failure = error
                 return False
 
-        wait_for(ready, lambda: f"kube-apiserver ready:\n{self._tail('apiserver.log')}", READY_WITHIN_S)
+        wait_for(ready, lambda: f"kube-apiserver ready; the last request failed with {failure!r}:\n{self._tail('apiserver.log')}", READY_WITHIN_S)
 
     # ---- use --------------------------------------------------------------------------------------------------------
 
@@ -344,7 +350,8 @@ current-context: real
             raise RuntimeError(f"openssl {arguments[0]}: {done.stderr.strip()}")
 
     def _make_certificates(self):
-        self._openssl("req", "-x509", *NEW_KEY, "-keyout", "ca.key", "-out", "ca.crt", "-days", "2", "-subj", "/CN=leasehold tests")
+        self._openssl("req", "-x509", *NEW_KEY, "-keyout", "ca.key", "-out", "ca.crt", "-days", "2", "-subj", "/CN=leasehold tests",
+                      "-addext", "keyUsage=critical,keyCertSign,cRLSign")
         self.certificate("server", "/CN=kube-apiserver", f"subjectAltName=IP:{self.address},{self.names}\nextendedKeyUsage=serverAuth\n")
         self._openssl("genrsa", "-out", "accounts.key", "2048")
         (self.folder / "tokens.csv").write_text(
