@@ -103,16 +103,17 @@ import asyncio, gc, leasehold
 def serve():
     async def election():
         async with leasehold.AsyncService() as service:
-            roster = service.roster()
+            roster, groups = service.roster(), []
 
             async def work(term):
+                groups.append(term.group)  # the service forgets it if the work is collected first
                 loop.stop()
                 await asyncio.sleep(1000)
 
             try:
                 await service.lead("reports", work)
             finally:
-                print(roster.members(), service.group("reports").leader() == "", service.group("reports").is_leading())
+                print(roster.members(), groups[0].leader() == "", groups[0].is_leading())
 
     loop = asyncio.new_event_loop()
     loop.create_task(election())

@@ -33,8 +33,12 @@ def made_of(*files, words=()):
 
 def python_with(requirements):
     """The interpreter that has what this file lists, which names everything in one version, dependencies too."""
-    with made_of(requirements) as (place, missing):
+    with made_of(requirements, words=(sys.version,)) as (place, missing):
         if missing:
             subprocess.run([sys.executable, "-m", "venv", place], check=True)
             subprocess.run([place / "bin/pip", "install", "--quiet", "--disable-pip-version-check", "--no-deps", "-r", requirements], check=True)
     return place / "bin/python"
+
+
+if __name__ == "__main__":
+    print(python_with(pathlib.Path(sys.argv[1])))
