@@ -2,7 +2,7 @@
 # ruff, shellcheck and go vet for the files that are newer than these checks, and actionlint for the workflows.
 set -eu
 cd "$(dirname "$0")/.."
-version=0.17.8
+version=0.17.9
 ruff=build/ruff-$version
 actionlint_version=1.7.12
 actionlint=${XDG_CACHE_HOME:-$HOME/.cache}/leasehold/actionlint-$actionlint_version # compiled once on a machine

@@ -42,7 +42,7 @@ def summary(folder: pathlib.Path, command: str, ci: str = "yes") -> tuple[int, l
     return done.returncode, done.stdout.splitlines()
 
 
-@pytest.mark.parametrize("command, passed, listed", [  # type: ignore[misc]
+@pytest.mark.parametrize("command, passed, listed", [  # type: ignore[untyped-decorator]
     (f"{PYTEST} -k 'not tool'", 1, "cases.py::Cases::test_forced"),
     (f"{PYTEST} -k 'not tool' -n2", 1, "cases.py::Cases::test_forced"),
     (f"{PYTEST} -k forced", 0, "cases.py::Cases::test_forced"),
@@ -55,7 +55,7 @@ def test_a_forced_skip_is_listed(tmp_path: pathlib.Path, command: str, passed: i
     assert f"only: {listed}: needs root" in lines, lines
 
 
-@pytest.mark.parametrize("command", [  # type: ignore[misc]
+@pytest.mark.parametrize("command", [  # type: ignore[untyped-decorator]
     PYTEST, f"python3 {TESTS}/support/skips.py script 'no such tool'", "exit 77",
 ], ids=["pytest", "script", "no reason"])
 def test_another_skip_fails_under_ci(tmp_path: pathlib.Path, command: str) -> None:
