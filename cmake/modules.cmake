@@ -8,7 +8,6 @@ set(LEASEHOLD_WARNINGS -Wall -Wextra -Wshadow -Wconversion -Wvla -Wstrict-protot
 add_library(leasehold_flags INTERFACE)
 # Without link-time optimization, whatever CFLAGS say: the private names of libleasehold.a can only be removed from machine code.
 target_compile_options(leasehold_flags INTERFACE -fno-lto)
-target_link_libraries(leasehold_flags INTERFACE ${LEASEHOLD_TIMERS})
 # Functions are found at the start: the keeper must not look for one, in pages that are on disk, when work has to end.
 target_link_options(leasehold_flags INTERFACE -Wl,-z,relro -Wl,-z,now)
 target_compile_options(leasehold_flags INTERFACE $<$<COMPILE_LANGUAGE:C>:${LEASEHOLD_WARNINGS}> -fno-strict-aliasing -fstack-protector-strong)

@@ -17,7 +17,7 @@ foreach(folder LIBDIR INCLUDEDIR)
 endforeach()
 
 function(leasehold_pkgconfig name)
-  set(flags ${ARGN} ${LEASEHOLD_TIMERS_LDFLAGS} -pthread)
+  set(flags ${ARGN} -pthread)
   foreach(folder ${CMAKE_C_IMPLICIT_LINK_DIRECTORIES})
     list(REMOVE_ITEM flags -L${folder})
   endforeach()

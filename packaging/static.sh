@@ -73,7 +73,7 @@ PKG_CONFIG_PATH='' PKG_CONFIG_LIBDIR=$archives/pkgconfig PKG_CONFIG_SYSROOT_DIR=
     -DLEASEHOLD_TESTS=OFF -DLEASEHOLD_STATIC="$libraries" -DCMAKE_SYSROOT="$packages" \
     -DCMAKE_EXE_LINKER_FLAGS="${LDFLAGS:-} -static-pie -B\"$archives\"" "$@"
 rm -f "$build/leasehold" # the libraries of static-libs.sh may be older than it
-cmake --build "$build" -j "${JOBS:-$(nproc)}" --target leasehold-cli -- ${NINJA_QUIET:+"$NINJA_QUIET"}
+cmake --build "$build" -j "${JOBS:-$(nproc)}" --target leasehold-cli -- --quiet
 check_names
 "$system-strip" "$build/leasehold"
 echo "$build/leasehold"

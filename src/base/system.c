@@ -12,9 +12,6 @@
 #include <unistd.h>
 #ifdef __GLIBC__
 #include <malloc.h>
-#if __GLIBC_PREREQ(2, 34)
-#define HAS_CLOSEFROM 1
-#endif
 #endif
 
 const char *system_error_text(int error, char *buffer, size_t size)
@@ -86,7 +83,7 @@ int system_spawn_close_each(posix_spawn_file_actions_t *actions, int from)
 
 int system_spawn_closefrom(posix_spawn_file_actions_t *actions, int from)
 {
-#ifdef HAS_CLOSEFROM
+#ifdef __GLIBC__
     return posix_spawn_file_actions_addclosefrom_np(actions, from);
 #else
     return system_spawn_close_each(actions, from);

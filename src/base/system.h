@@ -1,29 +1,13 @@
-/* What differs between C libraries (glibc and musl), between versions of glibc, and between versions of the kernel's
- * headers. All #if about such differences are here and in system.c. */
+/* What differs between the C libraries glibc and musl. All #if about such differences are here and in system.c. */
 #ifndef LEASEHOLD_BASE_SYSTEM_H
 #define LEASEHOLD_BASE_SYSTEM_H
 
-#include <linux/magic.h>
 #include <spawn.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 
 #include "base/message.h"
-
-/* The headers of Linux 5.10 lack these numbers of file systems. */
-#ifndef CEPH_SUPER_MAGIC
-#define CEPH_SUPER_MAGIC 0x00c36400
-#endif
-#ifndef CIFS_SUPER_MAGIC
-#define CIFS_SUPER_MAGIC 0xFF534D42
-#endif
-#ifndef FUSE_SUPER_MAGIC
-#define FUSE_SUPER_MAGIC 0x65735546
-#endif
-#ifndef SMB2_SUPER_MAGIC
-#define SMB2_SUPER_MAGIC 0xFE534D42
-#endif
 
 /* Returns the text of an errno value. It is either in `buffer` or a constant. */
 const char *system_error_text(int error, char *buffer, size_t size);

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <leasehold/errors.h>
 #include <limits.h>
+#include <linux/magic.h>
 #include <poll.h>
 #include <stdarg.h>
 #include <stdbool.h>

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/fd.h"
 #include "kube/internal.h"
 #include "kube/token.h"
 #include "leasehold/errors.h"
@@ -40,9 +39,6 @@ struct kube_reading *kube_reading_unref(struct kube_reading *reading)
 {
     if (!reading || --reading->references > 0)
         return NULL;
-    const int fds[] = { reading->ca_fd, reading->certificate_fd, reading->key_fd };
-    for (size_t i = 0; i < sizeof fds / sizeof fds[0]; i++)
-        fd_close(fds[i]);
     kube_bytes_free(&reading->ca);
     kube_bytes_free(&reading->certificate);
     kube_bytes_free(&reading->key);
@@ -56,7 +52,6 @@ static struct kube_reading *reading_new(const struct kube_bytes *ca, const struc
     if (!reading)
         return NULL;
     reading->references = 1;
-    reading->ca_fd = reading->certificate_fd = reading->key_fd = -1;
     if (bytes_copy(ca, &reading->ca) && bytes_copy(certificate, &reading->certificate) && bytes_copy(key, &reading->key))
         return reading;
     return kube_reading_unref(reading);

@@ -18,11 +18,10 @@
 
 #include "kube/config.h"
 
-/* One reading of the files. Only its descriptors change. */
+/* One reading of the files. It never changes. */
 struct kube_reading {
     unsigned references;
     struct kube_bytes ca, certificate, key; /* as in struct kube_config */
-    int ca_fd, certificate_fd, key_fd;      /* the same as files, made by src/http when it needs them; closed with the reading; -1: none */
 };
 
 struct kube_certificates;

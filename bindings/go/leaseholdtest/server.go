@@ -20,7 +20,7 @@ package leaseholdtest
 
 /*
 #cgo pkg-config: leasehold
-#cgo LDFLAGS: -Wl,--push-state -Wl,-Bstatic -lleasehold-testing -Wl,--pop-state -ljansson -lrt
+#cgo LDFLAGS: -Wl,--push-state -Wl,-Bstatic -lleasehold-testing -Wl,--pop-state -ljansson
 #include <leasehold/testing.h>
 #include <stdlib.h>
 */

@@ -14,8 +14,8 @@ const LEFT_OUT: &str = "no_kubeconfig.c";
 const HOST_FUNCTIONS: &str = "dispatch fd idle open run start_thread unref";
 /// Name and least version for pkg-config, and the package of Debian.
 const NEEDED: [(&str, &str, &str); 3] = [
-    ("libcurl", "7.68", "libcurl4-openssl-dev"),
-    ("jansson", "2.0", "libjansson-dev"),
+    ("libcurl", "7.88", "libcurl4-openssl-dev"),
+    ("jansson", "2.14", "libjansson-dev"),
     ("yaml-0.1", "0.1", "libyaml-dev"),
 ];
 

@@ -182,8 +182,8 @@ static void set_options(struct vital_request *r)
 bool vital_request_needs_lookup(const struct vital_spec *s)
 {
     struct in6_addr bytes;
-    if (strcmp(s->host, "localhost") == 0) /* libcurl knows it since 7.78 */
-        return curl_version_info(CURLVERSION_NOW)->version_num < 0x074e00;
+    if (strcmp(s->host, "localhost") == 0) /* libcurl knows it */
+        return false;
     return inet_pton(AF_INET, s->host, &bytes) != 1 && inet_pton(AF_INET6, s->host, &bytes) != 1;
 }
 

@@ -33,33 +33,31 @@ static void expect_served(unsigned fails)
 static void a_cluster_may_change_its_authority(void **state)
 {
     (void)state;
-    for (int by_files = 0; by_files < 2; by_files++) {
-        struct front front = { 0 };
-        char authority[128], server[64];
-        copy("ca.pem", "now-ca.pem");
-        copy("client.pem", "now.pem");
-        copy("client.key", "now.key");
-        snprintf(authority, sizeof authority, "%s/now-ca.pem", folder);
-        front_start(&front, "server", "--client-ca", authority);
-        snprintf(server, sizeof server, "https://127.0.0.1:%u", front.port);
-        open_config(server, ", certificate-authority: now-ca.pem", "client-certificate: now.pem, client-key: now.key", by_files != 0);
-        expect_served(0);
-        front_stop(&front);
-        copy("stranger-ca.pem", "now-ca.pem");
-        copy("stranger-client.pem", "now.pem");
-        copy("stranger-client.key", "now.key");
-        front_start(&front, "stranger-server", "--client-ca", authority);
-        expect_served(0);
-        front_stop(&front);
-        copy("client.pem", "now.pem");
-        copy("client.key", "now.key");
-        snprintf(authority, sizeof authority, "%s/ca.pem", folder);
-        front_start(&front, "stranger-server", "--client-ca", authority);
-        expect_served(1); /* by TLS 1.3 the request has left by the time that the server refuses our certificate */
-        expect_served(0);
-        close_config();
-        front_stop(&front);
-    }
+    struct front front = { 0 };
+    char authority[128], server[64];
+    copy("ca.pem", "now-ca.pem");
+    copy("client.pem", "now.pem");
+    copy("client.key", "now.key");
+    snprintf(authority, sizeof authority, "%s/now-ca.pem", folder);
+    front_start(&front, "server", "--client-ca", authority);
+    snprintf(server, sizeof server, "https://127.0.0.1:%u", front.port);
+    open_config(server, ", certificate-authority: now-ca.pem", "client-certificate: now.pem, client-key: now.key");
+    expect_served(0);
+    front_stop(&front);
+    copy("stranger-ca.pem", "now-ca.pem");
+    copy("stranger-client.pem", "now.pem");
+    copy("stranger-client.key", "now.key");
+    front_start(&front, "stranger-server", "--client-ca", authority);
+    expect_served(0);
+    front_stop(&front);
+    copy("client.pem", "now.pem");
+    copy("client.key", "now.key");
+    snprintf(authority, sizeof authority, "%s/ca.pem", folder);
+    front_start(&front, "stranger-server", "--client-ca", authority);
+    expect_served(1); /* by TLS 1.3 the request has left by the time that the server refuses our certificate */
+    expect_served(0);
+    close_config();
+    front_stop(&front);
 }
 
 /* The server has a new authority, and our file of it was written in part. */
@@ -73,7 +71,7 @@ static void a_file_that_cannot_be_taken_is_blamed(void **state)
     copy("ca.pem", "now-ca.pem");
     front_start(&front, "server", NULL, NULL);
     snprintf(server, sizeof server, "https://127.0.0.1:%u", front.port);
-    open_config(server, ", certificate-authority: now-ca.pem", "token: t", false);
+    open_config(server, ", certificate-authority: now-ca.pem", "token: t");
     expect_served(0);
     front_stop(&front);
     copy("half.pem", "now-ca.pem");
@@ -98,31 +96,28 @@ static void what_is_of_no_use_costs_no_connection(void **state)
     char tokens[128], server[64], token[16];
     put("half.pem", "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n-----BEGIN CERT");
     snprintf(tokens, sizeof tokens, "%s/tokens", folder);
-    for (int by_files = 0; by_files < 2; by_files++) {
-        struct front front = { 0 };
-        copy("ca.pem", "now-ca.pem");
-        copy("client.pem", "now.pem");
-        copy("client.key", "now.key");
-        put("tokens", "t\n");
-        put("token", "t\n");
-        front_start(&front, "server", "--tokens", tokens);
-        snprintf(server, sizeof server, "https://127.0.0.1:%u", front.port);
-        open_config(server, ", certificate-authority: now-ca.pem", "tokenFile: token, client-certificate: now.pem, client-key: now.key",
-                    by_files != 0);
+    struct front front = { 0 };
+    copy("ca.pem", "now-ca.pem");
+    copy("client.pem", "now.pem");
+    copy("client.key", "now.key");
+    put("tokens", "t\n");
+    put("token", "t\n");
+    front_start(&front, "server", "--tokens", tokens);
+    snprintf(server, sizeof server, "https://127.0.0.1:%u", front.port);
+    open_config(server, ", certificate-authority: now-ca.pem", "tokenFile: token, client-certificate: now.pem, client-key: now.key");
+    expect_served(0);
+    unsigned connections = atomic_load(&backend.connections);
+    for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
+        copy(steps[i].from, steps[i].to);
+        snprintf(token, sizeof token, "t%zu\n", i);
+        put("tokens", token);
+        put("token", token);
         expect_served(0);
-        unsigned connections = atomic_load(&backend.connections);
-        for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
-            copy(steps[i].from, steps[i].to);
-            snprintf(token, sizeof token, "t%zu\n", i);
-            put("tokens", token);
-            put("token", token);
-            expect_served(0);
-            expect_served(0);
-            assert_int_equal(atomic_load(&backend.connections), connections);
-        }
-        close_config();
-        front_stop(&front);
+        expect_served(0);
+        assert_int_equal(atomic_load(&backend.connections), connections);
     }
+    close_config();
+    front_stop(&front);
 }
 
 /* The new key has been written, its certificate not yet. A connection that stands hides this until it ends. */
@@ -132,29 +127,26 @@ static void a_pair_that_works_is_kept_until_the_next_one_does(void **state)
     char authority[128], tokens[128], server[64];
     snprintf(authority, sizeof authority, "%s/ca.pem", folder);
     snprintf(tokens, sizeof tokens, "%s/tokens", folder);
-    for (int by_files = 0; by_files < 2; by_files++) {
-        struct front front = { 0 };
-        copy("client.pem", "now.pem");
-        copy("client.key", "now.key");
-        put("tokens", "first\n");
-        put("token", "first\n");
-        front_start_strict(&front, authority, tokens);
-        snprintf(server, sizeof server, "https://127.0.0.1:%u", front.port);
-        open_config(server, ", certificate-authority: ca.pem", "tokenFile: token, client-certificate: now.pem, client-key: now.key",
-                    by_files != 0);
-        expect_served(0);
-        copy("server.key", "now.key");
-        put("tokens", "second\n"); /* a 401 makes the client read all files again */
-        put("token", "second\n");
-        expect_served(0);
-        front_stop(&front);
-        put("tokens", "third\n");
-        put("token", "third\n");
-        front_start_strict(&front, authority, tokens);
-        expect_served(0);
-        close_config();
-        front_stop(&front);
-    }
+    struct front front = { 0 };
+    copy("client.pem", "now.pem");
+    copy("client.key", "now.key");
+    put("tokens", "first\n");
+    put("token", "first\n");
+    front_start_strict(&front, authority, tokens);
+    snprintf(server, sizeof server, "https://127.0.0.1:%u", front.port);
+    open_config(server, ", certificate-authority: ca.pem", "tokenFile: token, client-certificate: now.pem, client-key: now.key");
+    expect_served(0);
+    copy("server.key", "now.key");
+    put("tokens", "second\n"); /* a 401 makes the client read all files again */
+    put("token", "second\n");
+    expect_served(0);
+    front_stop(&front);
+    put("tokens", "third\n");
+    put("token", "third\n");
+    front_start_strict(&front, authority, tokens);
+    expect_served(0);
+    close_config();
+    front_stop(&front);
 }
 
 /* A program that prints the certificate and key of `name`; with `first` another's, which has expired, on its first run. */
@@ -189,26 +181,24 @@ static void a_plugins_certificate_is_presented_and_replaced(void **state)
     expect(&front, trust, user, TRANSPORT_ANSWERED, 200, NULL);
     put_plugin("stranger-client", "''");
     expect(&front, trust, user, TRANSPORT_BROKEN, 0, "broke off");
-    for (int by_files = 0; by_files < 2; by_files++) {
-        struct probe probe = { 0 };
-        const unsigned never = 0;
-        put_plugin("client", "stranger-client");
-        snprintf(server, sizeof server, "https://127.0.0.1:%u", front.port);
-        open_config(server, trust, user, by_files != 0);
+    struct probe probe = { 0 };
+    const unsigned never = 0;
+    put_plugin("client", "stranger-client");
+    snprintf(server, sizeof server, "https://127.0.0.1:%u", front.port);
+    open_config(server, trust, user);
+    client_get(&client, &probe, "/x", PATIENCE_NS);
+    client_finish(&client, &probe);
+    assert_int_equal(probe.outcome, TRANSPORT_BROKEN);
+    probe_clear(&probe);
+    assert_false(client_turn(&client, &never, 1, KUBE_CREDENTIAL_PAUSE_NS));
+    for (int i = 0; i < 3; i++) {
         client_get(&client, &probe, "/x", PATIENCE_NS);
         client_finish(&client, &probe);
-        assert_int_equal(probe.outcome, TRANSPORT_BROKEN);
+        if (probe.status != 200)
+            fail_msg("%s", probe.message);
         probe_clear(&probe);
-        assert_false(client_turn(&client, &never, 1, KUBE_CREDENTIAL_PAUSE_NS));
-        for (int i = 0; i < 3; i++) {
-            client_get(&client, &probe, "/x", PATIENCE_NS);
-            client_finish(&client, &probe);
-            if (probe.status != 200)
-                fail_msg("%s", probe.message);
-            probe_clear(&probe);
-        }
-        close_config();
     }
+    close_config();
     front_stop(&front);
 }
 
@@ -226,7 +216,7 @@ static void an_ended_connection_is_not_the_reason_for_a_bad_key(void **state)
     front_start(&front, "server", NULL, NULL);
     snprintf(server, sizeof server, "https://127.0.0.1:%u", front.port);
     open_config(server, ", certificate-authority: ca.pem",
-                "exec: {apiVersion: client.authentication.k8s.io/v1, command: ./plugin, interactiveMode: Never}", false);
+                "exec: {apiVersion: client.authentication.k8s.io/v1, command: ./plugin, interactiveMode: Never}");
     expect_served(0);
     assert_false(client_turn(&client, &never, 1, KUBE_CREDENTIAL_PAUSE_NS));
     client_get(&client, &probe, "/x", PATIENCE_NS);
@@ -253,7 +243,7 @@ static void a_plugins_key_is_replaced_alone(void **state)
     front_start(&front, "server", NULL, NULL);
     snprintf(server, sizeof server, "https://127.0.0.1:%u", front.port);
     open_config(server, ", certificate-authority: ca.pem",
-                "exec: {apiVersion: client.authentication.k8s.io/v1, command: ./plugin, interactiveMode: Never}", true);
+                "exec: {apiVersion: client.authentication.k8s.io/v1, command: ./plugin, interactiveMode: Never}");
     client_get(&client, &probe, "/x", PATIENCE_NS);
     client_finish(&client, &probe);
     assert_int_equal(probe.outcome, TRANSPORT_NOT_SENT);
@@ -274,7 +264,7 @@ static void a_rotated_token_is_read_again_on_401(void **state)
     put("token", "first\n");
     front_start(&front, "server", "--tokens", tokens);
     snprintf(server, sizeof server, "https://127.0.0.1:%u", front.port);
-    open_config(server, ", certificate-authority: ca.pem", "tokenFile: token", false);
+    open_config(server, ", certificate-authority: ca.pem", "tokenFile: token");
     static const struct {
         const char *accepted, *held;
         int status;
@@ -306,10 +296,10 @@ static void one_401_is_overcome_two_are_told(void **state)
     struct front front = { 0 };
     put("token", "t");
     front_start(&front, "server", "--refuse", "1");
-    expect_by(&front, "127.0.0.1", ", certificate-authority: ca.pem", "tokenFile: token", false, TRANSPORT_ANSWERED, 200, NULL);
+    expect_by(&front, "127.0.0.1", ", certificate-authority: ca.pem", "tokenFile: token", TRANSPORT_ANSWERED, 200, NULL);
     front_stop(&front);
     front_start(&front, "server", "--refuse", "2");
-    expect_by(&front, "127.0.0.1", ", certificate-authority: ca.pem", "tokenFile: token", false, TRANSPORT_ANSWERED, 401, NULL);
+    expect_by(&front, "127.0.0.1", ", certificate-authority: ca.pem", "tokenFile: token", TRANSPORT_ANSWERED, 401, NULL);
     front_stop(&front);
 }
 

@@ -64,7 +64,7 @@ static void a_slow_handshake_leaves_time_for_the_answer(void **state)
     front_start(&front, "server", NULL, NULL);
     server_start(&server, serve_late);
     snprintf(address, sizeof address, "https://127.0.0.1:%u", (unsigned)server.port);
-    open_config(address, ", certificate-authority: ca.pem", "", false);
+    open_config(address, ", certificate-authority: ca.pem", "");
     client_start(&client, &probe,
                  &(struct transport_request){ .method = "GET", .path = "/lock", .limit_ns = LIMIT_NS, .useful_ns = 60 * S });
     client_turn(&client, &probe.answers, 1, 60 * S);

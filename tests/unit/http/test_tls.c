@@ -19,7 +19,7 @@ static void a_server_is_trusted_by_its_authority(void **state)
     expect(&front, ", certificate-authority: ca.pem", "", TRANSPORT_ANSWERED, 200, NULL);
     snprintf(inline_ca, sizeof inline_ca, ", certificate-authority-data: %s", data_of("ca.pem"));
     expect(&front, inline_ca, "", TRANSPORT_ANSWERED, 200, NULL);
-    expect_by(&front, "localhost", inline_ca, "", false, TRANSPORT_ANSWERED, 200, NULL);
+    expect_by(&front, "localhost", inline_ca, "", TRANSPORT_ANSWERED, 200, NULL);
     unsigned asked = atomic_load(&backend.requests);
     expect(&front, "", "", TRANSPORT_NOT_SENT, 0, "the server's certificate is not trusted");
     expect(&front, ", certificate-authority: stranger-ca.pem", "", TRANSPORT_NOT_SENT, 0, "check the certificate authority");
@@ -60,24 +60,22 @@ static void a_variable_adds_to_the_authorities_of_the_machine(void **state)
     snprintf(command, sizeof command, "cd '%s' && mkdir store && cp stranger-ca.pem store && openssl rehash store", folder);
     assert_int_equal(system(command), 0);
     newer_libcurl_folder = machine;
-    for (int by_files = 0; by_files < 2; by_files++) {
-        struct front front = { 0 };
-        front_start(&front, "server", NULL, NULL);
-        snprintf(server, sizeof server, "https://127.0.0.1:%u", front.port);
-        open_config(server, "", "", by_files != 0);
-        assert_true(asprintf(&config->ssl_cert_file, "%s/ca.pem", folder) > 0);
-        for (int second = 0; second < 2; second++) {
-            struct probe probe = { 0 };
-            if (second)
-                front_start(&front, "stranger-server", NULL, NULL);
-            client_get(&client, &probe, "/x", 10 * S);
-            client_finish(&client, &probe);
-            assert_int_equal(probe.status, 200);
-            probe_clear(&probe);
-            front_stop(&front);
-        }
-        close_config();
+    struct front front = { 0 };
+    front_start(&front, "server", NULL, NULL);
+    snprintf(server, sizeof server, "https://127.0.0.1:%u", front.port);
+    open_config(server, "", "");
+    assert_true(asprintf(&config->ssl_cert_file, "%s/ca.pem", folder) > 0);
+    for (int second = 0; second < 2; second++) {
+        struct probe probe = { 0 };
+        if (second)
+            front_start(&front, "stranger-server", NULL, NULL);
+        client_get(&client, &probe, "/x", 10 * S);
+        client_finish(&client, &probe);
+        assert_int_equal(probe.status, 200);
+        probe_clear(&probe);
+        front_stop(&front);
     }
+    close_config();
     newer_libcurl_folder = NULL;
 }
 
@@ -92,7 +90,7 @@ static void a_certificate_of_another_name_is_refused_unless_named(void **state)
     server_copy_last(&backend, request);
     snprintf(host, sizeof host, "\r\nHost: 127.0.0.1:%u\r\n", front.port);
     assert_non_null(strstr(request, host)); /* the name is for the certificate only */
-    expect_by(&front, "localhost", ", certificate-authority: ca.pem, tls-server-name: api.example", "", false, TRANSPORT_ANSWERED, 200,
+    expect_by(&front, "localhost", ", certificate-authority: ca.pem, tls-server-name: api.example", "", TRANSPORT_ANSWERED, 200,
               NULL);
     expect(&front, ", certificate-authority: ca.pem, tls-server-name: wrong.example", "", TRANSPORT_NOT_SENT, 0, "not trusted");
     front_stop(&front);
@@ -140,25 +138,23 @@ static void an_encrypted_key_does_not_crash(void **state)
     snprintf(path, sizeof path, "%s/locked.key", folder);
     front_start(&front, "server", NULL, NULL);
     snprintf(server, sizeof server, "https://127.0.0.1:%u", front.port);
-    for (int by_files = 0; by_files < 2; by_files++) {
-        struct probe probe = { 0 };
-        load_config(server, ", certificate-authority: ca.pem", "client-certificate: client.pem, client-key: client.key");
-        FILE *file = fopen(path, "r");
-        free(config->client_key.data);
-        config->client_key.data = calloc(1, 8192);
-        config->client_key.size = fread(config->client_key.data, 1, 8191, file);
-        fclose(file);
-        free(config->client_key_file);
-        config->client_key_file = NULL;
-        memset(&client, 0, sizeof client);
-        client_open_config(&client, config, &(struct http_options){ .certificates_as_files = by_files });
-        client_get(&client, &probe, "/x", PATIENCE_NS);
-        client_finish(&client, &probe);
-        assert_int_equal(probe.outcome, TRANSPORT_NOT_SENT);
-        assert_non_null(strstr(probe.message, "client certificate or key"));
-        probe_clear(&probe);
-        close_config();
-    }
+    struct probe probe = { 0 };
+    load_config(server, ", certificate-authority: ca.pem", "client-certificate: client.pem, client-key: client.key");
+    FILE *file = fopen(path, "r");
+    free(config->client_key.data);
+    config->client_key.data = calloc(1, 8192);
+    config->client_key.size = fread(config->client_key.data, 1, 8191, file);
+    fclose(file);
+    free(config->client_key_file);
+    config->client_key_file = NULL;
+    memset(&client, 0, sizeof client);
+    client_open_config(&client, config, &(struct http_options){ 0 });
+    client_get(&client, &probe, "/x", PATIENCE_NS);
+    client_finish(&client, &probe);
+    assert_int_equal(probe.outcome, TRANSPORT_NOT_SENT);
+    assert_non_null(strstr(probe.message, "client certificate or key"));
+    probe_clear(&probe);
+    close_config();
     front_stop(&front);
 }
 
@@ -289,7 +285,7 @@ static void connections_and_streams_work_as_without_tls(void **state)
     char server[64];
     front_start(&front, "server", NULL, NULL);
     snprintf(server, sizeof server, "https://127.0.0.1:%u", front.port);
-    open_config(server, ", certificate-authority: ca.pem", "", false);
+    open_config(server, ", certificate-authority: ca.pem", "");
     unsigned before = atomic_load(&backend.connections), ended = atomic_load(&backend.ended);
     for (int i = 0; i < 10; i++) {
         struct probe probe = { 0 };
@@ -327,7 +323,7 @@ static void who_was_served_needs_no_client_certificate(void **state)
     snprintf(server, sizeof server, "https://127.0.0.1:%u", front.port);
     for (int served = 0; served < 2; served++) {
         struct probe probe = { 0 };
-        open_config(server, ", certificate-authority: ca.pem", "", false);
+        open_config(server, ", certificate-authority: ca.pem", "");
         if (served) {
             client_get(&client, &probe, "/x", PATIENCE_NS);
             client_finish(&client, &probe);
@@ -350,11 +346,11 @@ static void speaking_past_each_other_is_told(void **state)
     struct front front = { .port = backend.port };
     char server[64];
     struct probe probe = { 0 };
-    expect_by(&front, "127.0.0.1", ", certificate-authority: ca.pem", "", false, TRANSPORT_NOT_SENT, 0, NULL); /* TLS to HTTP */
+    expect_by(&front, "127.0.0.1", ", certificate-authority: ca.pem", "", TRANSPORT_NOT_SENT, 0, NULL); /* TLS to HTTP */
     front.port = 0;
     front_start(&front, "server", NULL, NULL);
     snprintf(server, sizeof server, "http://127.0.0.1:%u", front.port); /* HTTP to TLS */
-    open_config(server, "", "", false);
+    open_config(server, "", "");
     client_get(&client, &probe, "/x", PATIENCE_NS);
     client_finish(&client, &probe);
     assert_int_equal(probe.outcome, TRANSPORT_BROKEN);

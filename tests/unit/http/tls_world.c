@@ -114,11 +114,11 @@ void load_config(const char *server, const char *cluster, const char *user)
         fail_msg("%s", sentence);
 }
 
-void open_config(const char *server, const char *cluster, const char *user, bool by_files)
+void open_config(const char *server, const char *cluster, const char *user)
 {
     load_config(server, cluster, user);
     memset(&client, 0, sizeof client);
-    client_open_config(&client, config, &(struct http_options){ .certificates_as_files = by_files });
+    client_open_config(&client, config, &(struct http_options){ 0 });
 }
 
 void close_config(void)
@@ -127,13 +127,13 @@ void close_config(void)
     config = kube_config_free(config);
 }
 
-void expect_by(const struct front *front, const char *host, const char *cluster, const char *user, bool by_files,
+void expect_by(const struct front *front, const char *host, const char *cluster, const char *user,
                enum transport_outcome outcome, int status, const char *words)
 {
     char server[64];
     struct probe probe = { 0 };
     snprintf(server, sizeof server, "https://%s:%u", host, front->port);
-    open_config(server, cluster, user, by_files);
+    open_config(server, cluster, user);
     client_get(&client, &probe, "/x", 3 * S);
     client_finish(&client, &probe);
     if (probe.outcome != outcome || probe.status != status || (words && !strstr(probe.message, words)))
@@ -145,8 +145,7 @@ void expect_by(const struct front *front, const char *host, const char *cluster,
 
 void expect(const struct front *front, const char *cluster, const char *user, enum transport_outcome outcome, int status, const char *words)
 {
-    expect_by(front, "127.0.0.1", cluster, user, false, outcome, status, words);
-    expect_by(front, "127.0.0.1", cluster, user, true, outcome, status, words);
+    expect_by(front, "127.0.0.1", cluster, user, outcome, status, words);
 }
 
 const char *data_of(const char *name)

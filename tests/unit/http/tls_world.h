@@ -41,13 +41,13 @@ const char *data_of(const char *name);
 /* Loads a kubeconfig with these fields. */
 void load_config(const char *server, const char *cluster, const char *user);
 /* The same, and opens the client with it. */
-void open_config(const char *server, const char *cluster, const char *user, bool by_files);
+void open_config(const char *server, const char *cluster, const char *user);
 void close_config(void);
 
 /* Makes one GET through the front, and compares the result. `words` is a part of the sentence, or NULL for an answer with `status`. */
-void expect_by(const struct front *front, const char *host, const char *cluster, const char *user, bool by_files,
+void expect_by(const struct front *front, const char *host, const char *cluster, const char *user,
                enum transport_outcome outcome, int status, const char *words);
-/* The same with certificates from memory, and then from files. */
+/* The same with the host 127.0.0.1. */
 void expect(const struct front *front, const char *cluster, const char *user, enum transport_outcome outcome, int status,
             const char *words);
 

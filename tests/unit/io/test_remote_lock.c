@@ -2,6 +2,7 @@
 #include "io/local_lock.h"
 
 #include <leasehold/errors.h>
+#include <linux/magic.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,8 +12,6 @@
 #include <unistd.h>
 
 #include <cmocka.h>
-
-#include "base/system.h"
 
 static char path[] = "/tmp/leasehold-remote-lock-XXXXXX";
 static char message[MESSAGE_MAX];

@@ -4,7 +4,7 @@
 //! has to follow the contract of each. Use the safe crate `leasehold` instead, unless you need a function that it does not have.
 //!
 //! **Where the library comes from**: the build looks for an installed libleasehold by `pkg-config`. If there is none, it compiles the source in
-//! this package, which needs a C compiler, binutils, and the development files of libcurl 7.68, jansson and libyaml. With the feature `bundled`
+//! this package, which needs a C compiler, binutils, and the development files of libcurl 7.88, jansson and libyaml. With the feature `bundled`
 //! it always compiles that source. If the variable `LEASEHOLD_NO_BUNDLED` is set, it never does.
 #![allow(non_camel_case_types)]
 
