@@ -1,6 +1,6 @@
 # Part of the project's build. It also builds alone, with an installed library: cmake -S examples -B build
 if(NOT TARGET leasehold::leasehold)
-  cmake_minimum_required(VERSION 3.18)
+  cmake_minimum_required(VERSION 4.4)
   project(leasehold_examples LANGUAGES C CXX)
   find_package(leasehold REQUIRED)
 endif()

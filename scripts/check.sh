@@ -21,7 +21,7 @@ if git ls-files | xargs grep -nIE '(^|[^[:alnum:]_])lh_[a-z]' -- 2>/dev/null | g
     failed=1
 fi
 
-unformatted=$(git ls-files 'src/*.[ch]' 'proof/*.[ch]' 'include/*.h' 'tests/*.[ch]' 'examples/*.[ch]' | xargs clang-format --dry-run -Werror 2>&1 | grep -E 'error:' | head -20 || true)
+unformatted=$(git ls-files 'src/*.[ch]' 'proof/*.[ch]' 'include/*.h' 'tests/*.[ch]' 'examples/*.[ch]' | xargs clang-format-22 --dry-run -Werror 2>&1 | grep -E 'error:' | head -20 || true)
 if [ -n "$unformatted" ]; then
     echo "$unformatted"
     echo "check: run make format"
@@ -51,7 +51,7 @@ cmake --build build/clang -j "$(nproc)" >build/clang.log 2>&1 || { grep -E 'erro
 python3 tests/layering.py . build/clang || failed=1
 
 # Only the build without kubeconfig and the static one compile these files.
-clang -fsyntax-only -Wall -Werror -D_GNU_SOURCE -Iinclude -Isrc src/kube/no_kubeconfig.c src/inject/no_yaml.c src/cli/static_names.c || failed=1
+clang-22 -std=gnu23 -fsyntax-only -Wall -Werror -D_GNU_SOURCE -Iinclude -Isrc src/kube/no_kubeconfig.c src/inject/no_yaml.c src/cli/static_names.c || failed=1
 
 # A seed of the simulator gives the same history with both compilers. The Makefile has built the one of gcc.
 for depth in store values service; do

@@ -7,14 +7,8 @@ preset=$1 folder=$2
 shift 2
 cd "$(dirname "$0")/.."
 
-version=$(cmake --version | sed -n '1s/[^0-9]*\([0-9]*\)\.\([0-9]*\).*/\1 \2/p')
-if [ "${version% *}" -gt 3 ] || [ "${version#* }" -ge 21 ]; then
-    set -- --preset "$preset" -B "$folder" "$@"
-elif [ "$preset" = release ]; then # older versions cannot read CMakePresets.json
-    set -- -S . -B "$folder" -G Ninja -DCMAKE_BUILD_TYPE=RelWithDebInfo -DLEASEHOLD_WERROR="${WERROR:-}" "$@"
-else
-    echo "configure: the preset $preset needs CMake 3.21 or newer; this is $(cmake --version | head -n 1)" >&2
-    exit 1
-fi
+configure() { cmake --preset "$preset" -B "$folder" "$@" >"$folder.log" 2>&1; }
+
 mkdir -p "$(dirname "$folder")"
-cmake "$@" >"$folder.log" 2>&1 || { cat "$folder.log" >&2; exit 1; }
+# The cache remembers a compiler that was too old, whatever CC says now.
+configure "$@" || { rm -f "$folder/CMakeCache.txt" && configure "$@"; } || { sed -n '/^CMake Error/,$p' "$folder.log" >&2; exit 1; }

@@ -31,11 +31,11 @@ def flags_for(file: str, flags: dict[str, list[str]]) -> list[str]:
 
 def look(file: str, flags: list[str], clean: pathlib.Path, rules: bytes) -> list[str]:
     # With comments, as they may hold a NOLINT.
-    seen = subprocess.run(["clang", "-E", "-C", *flags, file], capture_output=True)
+    seen = subprocess.run(["clang-22", "-E", "-C", *flags, file], capture_output=True)
     stamp = clean / hashlib.sha256(b"\0".join([rules, " ".join(flags).encode(), seen.stdout])).hexdigest()
     if seen.returncode == 0 and stamp.exists():
         return []
-    done = subprocess.run(["clang-tidy", "--quiet", file, "--", *flags], capture_output=True, text=True)
+    done = subprocess.run(["clang-tidy-22", "--quiet", file, "--", *flags], capture_output=True, text=True)
     if done.returncode == 0:
         stamp.touch()
         return []
@@ -48,7 +48,7 @@ def main() -> int:
     depth = ["-Xclang", "-analyzer-config", "-Xclang", f"max-nodes={int(sys.argv[2])}"]
     clean = build / "tidy"
     clean.mkdir(exist_ok=True)
-    rules = pathlib.Path(".clang-tidy").read_bytes() + subprocess.run(["clang-tidy", "--version"], capture_output=True, check=True).stdout
+    rules = pathlib.Path(".clang-tidy").read_bytes() + subprocess.run(["clang-tidy-22", "--version"], capture_output=True, check=True).stdout
     flags = flags_of(build)
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         found = pool.map(lambda file: look(file, flags_for(file, flags) + depth, clean, rules), files)

@@ -1,5 +1,5 @@
 # Builds libleasehold and its test double for the Python package, and installs them beside the Python files. pip runs this, see pyproject.toml.
-cmake_minimum_required(VERSION 3.18)
+cmake_minimum_required(VERSION 4.4)
 project(leasehold_python LANGUAGES C)
 
 # All that is missing in one message, with the names of its packages.

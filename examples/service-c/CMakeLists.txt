@@ -1,7 +1,7 @@
 # A service to copy: cmake -S . -B build && cmake --build build && ctest --test-dir build
-cmake_minimum_required(VERSION 3.18)
+cmake_minimum_required(VERSION 4.4)
 project(reports_service_c LANGUAGES C)
-set(CMAKE_C_STANDARD 11)
+set(CMAKE_C_STANDARD 23)
 
 if(NOT TARGET leasehold::leasehold)
   find_package(leasehold REQUIRED)

@@ -1,5 +1,5 @@
 # A service to copy: cmake -S . -B build && cmake --build build && ctest --test-dir build
-cmake_minimum_required(VERSION 3.18)
+cmake_minimum_required(VERSION 4.4)
 project(reports_service LANGUAGES C CXX)
 set(CMAKE_CXX_STANDARD 17)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)

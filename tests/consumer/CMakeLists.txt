@@ -1,5 +1,5 @@
 # A program outside of the tree, against an installed copy (run.sh).
-cmake_minimum_required(VERSION 3.18)
+cmake_minimum_required(VERSION 4.4)
 project(consumer LANGUAGES C CXX)
 find_package(leasehold 0.1 REQUIRED)
 

@@ -14,7 +14,7 @@ STRICT = ("-fsyntax-only", "-Wall", "-Wextra", "-Werror", "-pedantic", f"-I{ROOT
 C_PROGRAMS = (Program("docs/c.md", '"smallest"', "c"), Program("docs/members.md", "leasehold_roster_open", "c"))
 
 
-@pytest.mark.parametrize("standard", ["c99", "c11", "c17"])
+@pytest.mark.parametrize("standard", ["c99", "c11", "c17", "c23"])
 @pytest.mark.parametrize("program", C_PROGRAMS, ids=lambda program: program.file)
 def test_a_strict_standard_of_c(program: Program, standard: str, tmp_path: pathlib.Path) -> None:
     (tmp_path / "main.c").write_text(program.source() + "\n")

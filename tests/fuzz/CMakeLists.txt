@@ -16,7 +16,7 @@ set(LEASEHOLD_FUZZ_SECONDS 5 CACHE STRING "seconds that fuzz/NAME/search takes a
 set(LEASEHOLD_FUZZ_SEED 1 CACHE STRING "what fuzz/NAME/search draws by; 0: another one each time")
 
 if(LEASEHOLD_FUZZ AND NOT CMAKE_C_COMPILER_ID MATCHES Clang)
-  message(FATAL_ERROR "LEASEHOLD_FUZZ needs clang: configure with -DCMAKE_C_COMPILER=clang, or use the preset clang")
+  message(FATAL_ERROR "LEASEHOLD_FUZZ needs clang: configure with -DCMAKE_C_COMPILER=clang-22, or use the preset clang")
 endif()
 if(LEASEHOLD_SANITIZE)
   set(fuzz_sanitize ${LEASEHOLD_SANITIZE})
@@ -90,7 +90,7 @@ leasehold_fuzz(manifest inject)
 
 # make test-all searches, too, with whatever compiler it builds. Not under sanitizers and gcov: once is enough.
 if(NOT LEASEHOLD_FUZZ AND NOT LEASEHOLD_SANITIZE AND NOT LEASEHOLD_COVERAGE)
-  find_program(LEASEHOLD_CLANG clang)
+  find_program(LEASEHOLD_CLANG clang-22)
   if(LEASEHOLD_CLANG AND NOT DEFINED LEASEHOLD_CLANG_FUZZES)
     file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/probe.c "int LLVMFuzzerTestOneInput(const char *d, long s) { return d && s < 0; }\n")
     execute_process(COMMAND ${LEASEHOLD_CLANG} -fsanitize=fuzzer,address,undefined probe.c -o probe WORKING_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}
@@ -109,7 +109,7 @@ if(NOT LEASEHOLD_FUZZ AND NOT LEASEHOLD_SANITIZE AND NOT LEASEHOLD_COVERAGE)
     set_tests_properties(fuzz/search PROPERTIES LABELS fuzz)
     background_tests(compiles fuzz/search)
   else()
-    skipped_test(fuzz/search "no clang with libFuzzer (Debian: clang, libclang-rt-dev)")
+    skipped_test(fuzz/search "no clang with libFuzzer (Debian: clang-22, libclang-rt-22-dev)")
     label_tests(compiles fuzz/search)
   endif()
 endif()

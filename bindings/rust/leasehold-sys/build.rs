@@ -62,7 +62,10 @@ fn compile() {
     let package = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").unwrap());
     let root = package.join("c");
     let mut build = cc::Build::new();
-    build.std("gnu11").flag("-fvisibility=hidden").flag("-fno-strict-aliasing").warnings(false);
+    if !build.is_flag_supported("-std=gnu23").unwrap_or(true) {
+        fail("the C library is written in C23, which this C compiler lacks: set CC to GCC 16 or Clang 22");
+    }
+    build.std("gnu23").flag("-fvisibility=hidden").flag("-fno-strict-aliasing").warnings(false);
     let mut objects = Vec::new();
     if has("VENDORED") {
         // The build script of curl-sys has compiled libcurl, and links it.

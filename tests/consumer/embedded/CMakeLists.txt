@@ -1,5 +1,5 @@
 # A project that contains Leasehold (embedded.sh): by FetchContent from the git URL in REPOSITORY, or by add_subdirectory from FOLDER.
-cmake_minimum_required(VERSION 3.18)
+cmake_minimum_required(VERSION 4.4)
 project(embedded LANGUAGES C)
 enable_testing()
 
