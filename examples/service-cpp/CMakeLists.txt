@@ -1,7 +1,7 @@
 # A service to copy: cmake -S . -B build && cmake --build build && ctest --test-dir build
 cmake_minimum_required(VERSION 4.4)
 project(reports_service LANGUAGES C CXX)
-set(CMAKE_CXX_STANDARD 17)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 
 if(NOT TARGET leasehold::leasehold)

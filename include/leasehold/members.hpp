@@ -50,7 +50,6 @@ class Members
         }
         iterator operator++(int) { return { members_, index_++ }; }
         bool operator==(const iterator &other) const { return index_ == other.index_; }
-        bool operator!=(const iterator &other) const { return index_ != other.index_; }
 
       private:
         const Members *members_ = nullptr;

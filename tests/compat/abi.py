@@ -54,7 +54,7 @@ def constants(text: str) -> list[str]:
 
 
 def compile_c(version: Version, source: pathlib.Path, *more: str) -> subprocess.CompletedProcess[str]:
-    words = ["c++" if source.suffix == ".cpp" else "cc", "-D_GNU_SOURCE", "-I", str(version.source / "include"), str(source), *more]
+    words = [*(["c++", "-std=c++23"] if source.suffix == ".cpp" else ["cc"]), "-D_GNU_SOURCE", "-I", str(version.source / "include"), str(source), *more]
     return subprocess.run(words, capture_output=True, text=True)
 
 

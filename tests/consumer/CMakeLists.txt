@@ -9,7 +9,7 @@ set_target_properties(consumer_c PROPERTIES C_STANDARD 11 C_STANDARD_REQUIRED ON
 
 add_executable(consumer_cpp consumer.cpp)
 target_link_libraries(consumer_cpp PRIVATE leasehold::leasehold)
-set_target_properties(consumer_cpp PROPERTIES CXX_STANDARD 17 CXX_STANDARD_REQUIRED ON CXX_EXTENSIONS OFF)
+set_target_properties(consumer_cpp PROPERTIES CXX_STANDARD 23 CXX_STANDARD_REQUIRED ON CXX_EXTENSIONS OFF)
 
 add_executable(consumer_static consumer.c)
 target_link_libraries(consumer_static PRIVATE leasehold::leasehold_static)

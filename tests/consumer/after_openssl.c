@@ -1,4 +1,4 @@
-/* OpenSSL defines macros that begin with lh_; nothing of ours may. Compiled as C11 and as C++17. */
+/* OpenSSL defines macros that begin with lh_; nothing of ours may. Compiled as C11 and as C++23. */
 #include <openssl/ssl.h>
 #include <leasehold/leasehold.h>
 #include <leasehold/testing.h>

@@ -7,9 +7,9 @@ source=$(cd "$(dirname "$0")/../.." && pwd)
 room=$(mktemp -d)
 trap 'rm -rf "$room"' EXIT
 
-if ! echo '#include <boost/asio/experimental/channel.hpp>' | "$1" -std=c++20 -E -x c++ - >/dev/null; then
+if ! echo '#include <boost/asio/experimental/channel.hpp>' | "$1" -std=c++23 -E -x c++ - >/dev/null; then
     python3 "$source/tests/support/skips.py" consumer/boost "Boost 1.78 or newer is missing: install libboost1.81-dev"
 fi
-"$1" -std=c++20 -O0 -Wall -Wextra -Werror -DWITH_BOOST -I"$source/include" "$source/tests/unit/library/test_asio.cpp" -o "$room/test" \
+"$1" -std=c++23 -O0 -Wall -Wextra -Werror -DWITH_BOOST -I"$source/include" "$source/tests/unit/library/test_asio.cpp" -o "$room/test" \
     -L"$2" -lleasehold-testing -pthread
 LD_LIBRARY_PATH=$2 "$room/test"

@@ -15,7 +15,7 @@ from signals import BUILD, PATIENCE_S, Terminal
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 PROJECT = SOURCE / "tests/consumer/cpp"
-STRICT = ("-std=c++17", "-Wall", "-Wextra", "-Wpedantic", "-Wshadow", "-Werror")
+STRICT = ("-std=c++23", "-Wall", "-Wextra", "-Wpedantic", "-Wshadow", "-Werror")
 
 
 class Outside(Terminal):

@@ -14,4 +14,4 @@ fi
 {
     printf '#include <%s>\n' QObject leasehold/*.h leasehold/*.hpp
     echo 'struct Reports : QObject { void write() { emit written(); } signals: void written(); };'
-} | "$1" -std=c++20 -fPIC -fsyntax-only -I. $qt -x c++ -
+} | "$1" -std=c++23 -fPIC -fsyntax-only -I. $qt -x c++ -

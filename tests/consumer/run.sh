@@ -1,5 +1,5 @@
 #!/bin/sh
-# Installs the build and uses it from outside of the tree: find_package and pkg-config, C11 and C++17, shared and static, the header
+# Installs the build and uses it from outside of the tree: find_package and pkg-config, C11 and C++23, shared and static, the header
 # after OpenSSL's, and the examples built as anybody would.
 #
 # Usage: run.sh SOURCE_DIR BUILD_DIR CC CXX
@@ -40,7 +40,7 @@ flags() { PKG_CONFIG_LIBDIR=$libs/pkgconfig pkg-config --cflags --libs "$@"; }
 {
     step "pkg-config, C11" "$CC" -std=c11 $strict "$here/consumer.c" -o "$room/c" $(flags leasehold)
     step "run" "$room/c"
-    step "pkg-config, C++17" "$CXX" -std=c++17 $strict "$here/consumer.cpp" -o "$room/cpp" $(flags leasehold)
+    step "pkg-config, C++23" "$CXX" -std=c++23 $strict "$here/consumer.cpp" -o "$room/cpp" $(flags leasehold)
     step "run" "$room/cpp"
     step "static, the rest shared" "$CC" -std=c11 $strict "$here/consumer.c" -o "$room/static" $(pkg-config --cflags leasehold) \
         "$libs/libleasehold.a" $(pkg-config --libs libcurl jansson yaml-0.1) -pthread
@@ -56,7 +56,7 @@ flags() { PKG_CONFIG_LIBDIR=$libs/pkgconfig pkg-config --cflags --libs "$@"; }
     step "run" "$room/testing"
     if [ -e /usr/include/openssl/ssl.h ]; then
         step "after OpenSSL, C11" "$CC" -std=c11 $strict "$here/after_openssl.c" -o "$room/ssl_c" $(flags leasehold)
-        step "after OpenSSL, C++17" "$CXX" -std=c++17 -x c++ $strict "$here/after_openssl.c" -x none -o "$room/ssl_cpp" $(flags leasehold)
+        step "after OpenSSL, C++23" "$CXX" -std=c++23 -x c++ $strict "$here/after_openssl.c" -x none -o "$room/ssl_cpp" $(flags leasehold)
         step "run" "$room/ssl_cpp"
     else
         echo "consumer: no openssl/ssl.h here, the header after it was not compiled"

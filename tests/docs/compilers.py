@@ -41,7 +41,7 @@ def c(program: Program, folder: pathlib.Path) -> list[object]:
     coroutines = "co_await" in program.source()
     if coroutines and not (BUILD / "examples/example_asio_loop").exists():
         raise Missing("the build found no Asio with coroutines")
-    cpp = [os.environ.get("CXX", "c++"), "-std=c++20" if coroutines else "-std=c++17"]
+    cpp = [os.environ.get("CXX", "c++"), "-std=c++23"]
     compiler = [os.environ.get("CC", "cc"), "-D_GNU_SOURCE="] if program.language == "c" else cpp
     flags = must(folder, "pkg-config", "--cflags", "--libs", program.needs).split() if program.needs else []
     must(folder, *compiler, "-include", "stdlib.h", "-I", ROOT / "include", "-iquote", (ROOT / program.file).parent, source, "-o", "program",

@@ -21,10 +21,8 @@ def test_a_strict_standard_of_c(program: Program, standard: str, tmp_path: pathl
     must(tmp_path, os.environ.get("CC", "cc"), f"-std={standard}", *STRICT, "main.c")
 
 
-@pytest.mark.parametrize("standard", ["c++17", "c++20"])
-def test_libcxx(standard: str, tmp_path: pathlib.Path) -> None:
-    """Debian 12 has libc++ 14."""
-    compiler = ("clang++", "-stdlib=libc++", f"-std={standard}", *STRICT)
+def test_libcxx(tmp_path: pathlib.Path) -> None:
+    compiler = ("clang++-22", "-stdlib=libc++", "-std=c++23", *STRICT)
     if subprocess.run([*compiler, "-xc++", "-"], input=b"#include <version>\n", capture_output=True, check=False).returncode:
         pytest.skip("libc++ is not installed")
     (tmp_path / "main.cpp").write_text(Program("docs/cpp.md", "service.run();", "cpp").source() + "\n")

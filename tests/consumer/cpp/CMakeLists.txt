@@ -1,7 +1,7 @@
 # A C++ project outside of the tree (outside.py): with the library built from a git URL in REPOSITORY, or with an installed one.
 cmake_minimum_required(VERSION 4.4)
 project(outside LANGUAGES C CXX)
-set(CMAKE_CXX_STANDARD 17)
+set(CMAKE_CXX_STANDARD 23)
 if(REPOSITORY)
   include(FetchContent)
   set(LEASEHOLD_INSTALL OFF)
