@@ -64,13 +64,13 @@ else
 fi
 libraries=$(DEB_HOST_ARCH=$machine packaging/static-libs.sh)
 
-# A cross compiler has the headers of another glibc, which must not mix with those of the packages.
+# Debian's cross gcc is too old for our code, so Clang compiles it. The headers of that gcc's glibc must not mix with those of the packages.
 set --
-[ "$machine" = "$native" ] || set -- -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_C_COMPILER="$system-gcc" \
+[ "$machine" = "$native" ] || set -- -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_C_COMPILER=clang-22 -DCMAKE_C_COMPILER_TARGET="$system" \
     -DCMAKE_C_FLAGS="${CFLAGS:-} -isystem =/usr/include/$multiarch -isystem =/usr/include"
-# Without -B, the compiler prefers its own C library to that of the sysroot.
+# Without -B, the compiler prefers its own C library to that of the sysroot. Clang must be told where the start files of gcc are.
 PKG_CONFIG_PATH='' PKG_CONFIG_LIBDIR=$archives/pkgconfig PKG_CONFIG_SYSROOT_DIR=$packages scripts/configure.sh release "$build" \
-    -DLEASEHOLD_TESTS=OFF -DLEASEHOLD_STATIC="$libraries" -DCMAKE_SYSROOT="$packages" \
+    -DLEASEHOLD_TESTS=OFF -DLEASEHOLD_STATIC="$libraries" -DCMAKE_SYSROOT="$packages" -DCMAKE_C_COMPILER_EXTERNAL_TOOLCHAIN=/usr \
     -DCMAKE_EXE_LINKER_FLAGS="${LDFLAGS:-} -static-pie -B\"$archives\"" "$@"
 rm -f "$build/leasehold" # the libraries of static-libs.sh may be older than it
 cmake --build "$build" -j "${JOBS:-$(nproc)}" --target leasehold-cli -- --quiet

@@ -2,8 +2,10 @@
 FROM debian:12-slim AS build
 WORKDIR /src
 COPY . /src
-RUN apt-get -q update && apt-get -q install -y --no-install-recommends g++ cmake make pkg-config libcpp-httplib-dev ./packages/*.deb
-RUN cmake -S . -B build && cmake --build build && ctest --test-dir build --output-on-failure
+# Debian 12's own gcc and CMake are too old.
+RUN apt-get -q update && apt-get -q install -y --no-install-recommends clang-22 python3-pip make pkg-config libcpp-httplib-dev ./packages/*.deb
+RUN pip install --break-system-packages 'cmake>=4.4'
+RUN CC=clang-22 CXX=clang++-22 cmake -S . -B build && cmake --build build && ctest --test-dir build --output-on-failure
 
 FROM debian:12-slim AS service
 COPY --from=build /src /src

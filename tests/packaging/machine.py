@@ -10,7 +10,8 @@ from typing import Optional
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 LIMIT = 1500  # seconds for one command; the first run without caches builds OpenSSL
-ENVIRONMENT = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root", "DEBIAN_FRONTEND": "noninteractive", "LC_ALL": "C.UTF-8"}
+ENVIRONMENT = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root", "DEBIAN_FRONTEND": "noninteractive", "LC_ALL": "C.UTF-8",
+               "PIP_CERT": "/etc/ssl/certs/ca-certificates.crt"}
 # Its own mounts and processes, all of which end with it. The loopback and the mirrors are this machine's.
 INSIDE = """set -e
 mount --bind "$1" "$1"; mount -t proc proc "$1/proc"; mount --rbind /dev "$1/dev"; mount --rbind /sys "$1/sys"; mount -t tmpfs tmp "$1/tmp"
@@ -33,6 +34,8 @@ class Machine:
             subprocess.run(["tar", "-C", folder, "-xf", base], check=True)
             for name in ("resolv.conf", "hosts"):
                 shutil.copy(f"/etc/{name}", folder / "etc" / name)
+            # This machine's mirrors may have certificates of an authority that only this machine knows.
+            shutil.copytree("/usr/local/share/ca-certificates", folder / "usr/local/share/ca-certificates", dirs_exist_ok=True)
 
     def run(self, *command: str, folder: str = "/", binds: Iterable[tuple[pathlib.Path, str]] = (), **environment: str) -> subprocess.CompletedProcess[str]:
         words = [str(w) for pair in binds for w in pair]

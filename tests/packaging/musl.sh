@@ -4,10 +4,17 @@
 set -eu
 
 apt-get -q update
-apt-get -q install -y --no-install-recommends musl-tools gcc libc6-dev make cmake ninja-build pkg-config python3 binutils dpkg-dev
+apt-get -q install -y --no-install-recommends musl-tools gcc libc6-dev make cmake ninja-build pkg-config python3 binutils dpkg-dev \
+    clang-22 python3-pip
+pip install --quiet --break-system-packages 'cmake>=4.4'
 # musl-gcc reads only musl's own headers, and those of the kernel are needed too.
 cpu=$(dpkg-architecture -qDEB_HOST_GNU_CPU)
 ln -s ../linux ../asm-generic "../$cpu-linux-gnu/asm" "/usr/include/$cpu-linux-musl/"
+# musl-gcc calls Debian's gcc, which is too old for Leasehold.
+musl=$cpu-linux-musl
+printf '#!/bin/sh\nexec clang-22 -Qunused-arguments %s "$@"\n' \
+    "--target=$musl -nostdlibinc -isystem /usr/include/$musl -B/usr/lib/$musl -L/usr/lib/$musl" >/usr/local/bin/musl-cc
+chmod +x /usr/local/bin/musl-cc
 [ ! -e /musl/complete ] || exit 0
 
 for file in /etc/apt/sources.list /etc/apt/sources.list.d/*; do
@@ -17,16 +24,16 @@ apt-get -q update
 mkdir /tmp/sources
 cd /tmp/sources
 
-# build PACKAGE OPTIONS...
+# build PACKAGE OPTIONS...    with Debian's CMake, since these sources are too old for version 4
 build()
 {
     package=$1
     shift
     apt-get -q source "$package"
-    cmake -S "$package"-*/ -B "build-$package" -G Ninja -DCMAKE_C_COMPILER=musl-gcc -DCMAKE_BUILD_TYPE=Release -DBUILD_SHARED_LIBS=OFF \
+    /usr/bin/cmake -S "$package"-*/ -B "build-$package" -G Ninja -DCMAKE_C_COMPILER=musl-gcc -DCMAKE_BUILD_TYPE=Release -DBUILD_SHARED_LIBS=OFF \
         -DCMAKE_POSITION_INDEPENDENT_CODE=ON -DCMAKE_PREFIX_PATH=/musl -DCMAKE_INSTALL_PREFIX=/musl -DCMAKE_INSTALL_LIBDIR=lib \
         -DBUILD_TESTING=OFF "$@"
-    cmake --build "build-$package" --target install
+    /usr/bin/cmake --build "build-$package" --target install
 }
 build jansson -DJANSSON_BUILD_DOCS=OFF -DJANSSON_WITHOUT_TESTS=ON -DJANSSON_EXAMPLES=OFF
 build libyaml
