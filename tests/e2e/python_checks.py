@@ -1,6 +1,4 @@
 """Work whose term.check() fails. It needs the environment of python_package.py."""
-from __future__ import annotations
-
 import asyncio
 import concurrent.futures
 import contextlib

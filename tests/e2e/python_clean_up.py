@@ -1,6 +1,4 @@
 """AsyncService holds the lock until the clean-up of its work has ended. It needs the environment of python_package.py."""
-from __future__ import annotations
-
 import asyncio
 import concurrent.futures
 import contextlib
@@ -220,7 +218,7 @@ def test_the_lock_is_released_if_the_clean_up_ends_before_the_exit(cluster, shap
 def test_one_sweep_releases_the_lock_only_after_a_whole_clean_up(cluster, shape):
     """In a TaskGroup, that depends on the order in which asyncio cancels the tasks."""
     async def clean_up():
-        with contextlib.suppress(asyncio.TimeoutError, asyncio.CancelledError):  # Python 3.11.2 raises the latter in a cancelled task
+        with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(2) as timeout:
                 await asyncio.sleep(FOR_EVER_S)
         if not timeout.expired():

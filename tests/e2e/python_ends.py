@@ -1,8 +1,5 @@
 """How the work of the Python package ends when its program ends, or in an outage. It needs the environment of python_package.py."""
-from __future__ import annotations
-
 import asyncio
-import builtins
 import concurrent.futures
 import contextlib
 import logging
@@ -460,9 +457,9 @@ class Simulated(unittest.TestCase):
 
     def test_a_wrapped_end_of_an_earlier_term(self):
         def group(error):
-            raise builtins.BaseExceptionGroup("cannot save", [error])
+            raise BaseExceptionGroup("cannot save", [error])
 
-        for wrap in [self.cause] + [group] * (sys.version_info >= (3, 11)):
+        for wrap in (self.cause, group):
             with self.subTest(wrap.__name__), self.assertRaisesRegex(BaseException, "cannot save"):
                 self.check_first_term(wrap)
 

@@ -1,6 +1,4 @@
 """examples/python: each program releases its locks on SIGTERM and on Ctrl-C. It needs the environment of python_package.py."""
-from __future__ import annotations
-
 import signal
 import subprocess
 import sys

@@ -1,6 +1,4 @@
 """The Python package with a log handler that hangs. It needs the environment of python_package.py."""
-from __future__ import annotations
-
 import logging
 import queue
 import threading

@@ -1,6 +1,4 @@
 """leasehold.testing: programs without a server. It needs the environment of python_package.py."""
-from __future__ import annotations
-
 import asyncio
 import datetime
 import logging

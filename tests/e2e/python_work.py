@@ -1,8 +1,6 @@
 """No work of the Python package beside the next leader. It needs the environment of python_package.py.
 
 Each test has a rival, a candidate that takes over as soon as it can. Nothing may work after that."""
-from __future__ import annotations
-
 import asyncio
 import concurrent.futures
 import contextvars
@@ -10,7 +8,8 @@ import signal
 import sys
 import threading
 import time
-from typing import Any, Callable, Coroutine
+from collections.abc import Callable, Coroutine
+from typing import Any
 
 import leasehold
 import pytest
@@ -382,7 +381,7 @@ class Freeze(Rival):
     @pytest.mark.timed
     def test_no_step_after_the_term(self) -> None:
         """After a freeze of the process, no task runs another step, however the work has started it."""
-        names = ["plain", "gathered", "left", "after-an-error"] + ["grouped"] * hasattr(asyncio, "TaskGroup")
+        names = ["plain", "gathered", "left", "after-an-error", "grouped"]
         process = self.run_program(STEPS, *names)
         wait_for(lambda: set(self.out.read_text().split()) == set(names), "work in all groups")
         process.send_signal(signal.SIGUSR1)  # it stops itself between two steps: a step that has begun continues after the freeze
@@ -420,4 +419,4 @@ class Interrupts(Rival):
 
     def test_task(self) -> None:
         # One more ends the process, and its threads with it.
-        self.check(LONG_TASK, 3 if sys.version_info >= (3, 11) else 2)
+        self.check(LONG_TASK, 3)

@@ -1,6 +1,4 @@
 """What Service and AsyncService share: everything that does not wait."""
-from __future__ import annotations
-
 import ctypes
 import logging
 import os
@@ -9,16 +7,15 @@ import signal
 import threading
 import warnings
 import weakref
-from typing import TYPE_CHECKING, Any, Mapping, Optional
+from collections.abc import Mapping
+from typing import Any, Unpack
 
 from . import _errors, _exit, _host, _native, _signals
 from ._group import Event, EventKind, Group, Term
 from ._members import Roster, read_members
 from ._options import encode, native_options
-from ._settings import GroupOptions, Options, RosterOptions, Unpack
-
-if TYPE_CHECKING:
-    from ._leading import Leading
+from ._settings import GroupOptions, Options, RosterOptions
+lazy from ._leading import Leading
 
 log = logging.getLogger("leasehold")
 CLOSE_S = 10.0  # in which close() expects the end of work that runs elsewhere
@@ -42,7 +39,7 @@ def _readable(fd: int, seconds: float | None) -> bool:
 
 class BaseService:
     def __init__(self, **options: Unpack[Options]) -> None:
-        self._address: Optional[int] = None
+        self._address: int | None = None
         self._host = _host.current
         self._library: _native.Library = self._host._library
         library = self._library
@@ -74,7 +71,7 @@ class BaseService:
         _exit.watch(self)
 
     @property
-    def _handle(self) -> Optional[int]:
+    def _handle(self) -> int | None:
         """None: the service was freed. The garbage collector does that before it runs the `finally` of a coroutine that still uses the service."""
         address = self._address
         return address if address and self._abandoned.alive else None
@@ -91,7 +88,7 @@ class BaseService:
         """Watches who leads a group, without taking part."""
         return self._open_group(name, _native.OBSERVER, options)
 
-    def group(self, name: str) -> Optional[Group]:
+    def group(self, name: str) -> Group | None:
         """The group of this name while this service takes part in its election, for example by lead(). None: there is none."""
         with self._lock:
             return next((group for group in self._groups.values() if group.name == name), None)
@@ -162,7 +159,7 @@ class BaseService:
 
     # ---- events ----
 
-    def _next_event(self) -> Optional[Event]:
+    def _next_event(self) -> Event | None:
         """The oldest unread event; None: there is none now."""
         library, raw = self._library, ctypes.c_void_p()
         with self._lock:
@@ -201,7 +198,7 @@ class BaseService:
         if self._ended:
             self._end_calls()
 
-    def _end_calls(self, failure: Optional[BaseException] = None) -> None:
+    def _end_calls(self, failure: BaseException | None = None) -> None:
         """No event will come any more, or none can be read."""
         for leading in list(self._calls):
             if failure:
@@ -236,7 +233,7 @@ class BaseService:
     def _descriptor(self) -> int:
         return _errors.check(self._library.service_fd(self._open_handle()))
 
-    def _wait_readable(self, seconds: Optional[float] = None) -> bool:
+    def _wait_readable(self, seconds: float | None = None) -> bool:
         """Waits until there is an event."""
         return _readable(self._descriptor(), seconds)
 

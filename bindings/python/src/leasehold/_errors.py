@@ -1,9 +1,6 @@
 """Errors of the library."""
-from __future__ import annotations
-
 import ctypes
 import os
-from typing import Union
 
 from . import _native
 
@@ -46,7 +43,7 @@ class UnsupportedError(Error):
 _CLASSES: dict[int, type[Error]] = {ARGUMENT: OptionError, -3: OptionError, -4: OptionError, STATE: StateError, -6: StateError, -7: ConfigError, -13: UnsupportedError}
 
 
-def error_of(code: int, sentence: Union[bytes, str, None] = "") -> Error:
+def error_of(code: int, sentence: bytes | str | None = "") -> Error:
     if isinstance(sentence, bytes):
         sentence = sentence.decode(errors="replace")
     return _CLASSES.get(code, Error)(code, sentence or "")

@@ -1,6 +1,4 @@
 """Groups, their terms, and events."""
-from __future__ import annotations
-
 import contextlib
 import contextvars
 import ctypes
@@ -8,13 +6,11 @@ import dataclasses
 import datetime
 import enum
 import sys
-from typing import TYPE_CHECKING, Callable, Optional, Union
+from collections.abc import Callable
 
 from . import _errors, _host, _native
 from ._members import Member, Roster
-
-if TYPE_CHECKING:
-    from ._base import BaseService
+lazy from ._base import BaseService
 
 # Term.check() calls it before it raises TermEnded. The work of AsyncService.lead() sets it.
 on_failed_check: contextvars.ContextVar[Callable[[Term], None]] = contextvars.ContextVar("leasehold check", default=lambda _term: None)
@@ -35,21 +31,18 @@ class EventKind(enum.IntEnum):
     RESUMED = 11
 
     @classmethod
-    def _missing_(cls, value: object) -> Optional[EventKind]:
+    def _missing_(cls, value: object) -> EventKind | None:
         if not isinstance(value, int):
             return None
         kind = int.__new__(cls, value)
         kind._name_, kind._value_ = f"KIND_{value}", value
         return kind
 
-    def __reduce_ex__(self, protocol: object) -> tuple[type[EventKind], tuple[int]]:
-        return type(self), (self.value,)  # Python 3.11.2 pickles by name, and cannot look up the name of an unknown kind
-
 
 class TermEnded(BaseException):
     """The term is over: another process may lead now. Like asyncio.CancelledError, it passes `except Exception`, since the work must not continue."""
 
-    _election: Optional[tuple[int, str]] = None  # of the term whose check() has raised it; plain values, so that it can be pickled
+    _election: tuple[int, str] | None = None  # of the term whose check() has raised it; plain values, so that it can be pickled
 
 
 def _let_pools_pass_it_on() -> None:
@@ -68,7 +61,7 @@ class Group:
         self._service = service
         self._library = service._host._library
         # It outlives the service, since another thread may be in is_leading() while the service is closed. None: see _abandon().
-        self._handle: Optional[_native.Handle] = _native.Handle(handle, self._library.group_unref)
+        self._handle: _native.Handle | None = _native.Handle(handle, self._library.group_unref)
         self._kills_if_late = False
         self.name = name
         self.identity: str = self._library.group_identity(handle).decode()
@@ -90,7 +83,7 @@ class Group:
             _errors.check(self._library.group_leader(handle, identity, len(identity)))
         return identity.value.decode()
 
-    def term(self) -> Optional[Term]:
+    def term(self) -> Term | None:
         """The current term while this process leads, else None."""
         term = _native.TermStruct(size=ctypes.sizeof(_native.TermStruct))
         if self._library.group_term(self._handle, ctypes.byref(term)) <= 0:
@@ -103,7 +96,7 @@ class Group:
         if handle := self._handle:
             _errors.check(self._library.group_work_stopped(handle, term))
 
-    def resign(self, campaign_again_after: Union[float, datetime.timedelta, None] = 0) -> None:
+    def resign(self, campaign_again_after: float | datetime.timedelta | None = 0) -> None:
         """Gives up leadership, and campaigns again after this time (in seconds, or a timedelta); 0: after the retry period, None: never."""
         if isinstance(campaign_again_after, datetime.timedelta):
             campaign_again_after = campaign_again_after.total_seconds()
@@ -181,16 +174,16 @@ class Event:
     kind: EventKind
     name: str  # as in the JSON output of the command line
     text: str  # a sentence for a log
-    group: Optional[Group]  # None: the event concerns the whole service
+    group: Group | None  # None: the event concerns the whole service
     term: int  # number of the term
-    token: Optional[int]  # fencing token of the term
+    token: int | None  # fencing token of the term
     lock_uid: str
     stop_by_ns: int  # CLOCK_BOOTTIME: the work must have ended by then
     must_kill: bool  # another candidate may lead already
     reason: str  # why the term ends
     holder: str
     address: str  # IP address of the leader's Pod, with the option leader_address
-    roster: Optional[Roster]  # whose members have changed
+    roster: Roster | None  # whose members have changed
     members: tuple[Member, ...]  # its members now
 
     def time_left(self) -> float:

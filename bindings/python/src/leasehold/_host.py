@@ -1,16 +1,10 @@
 """What services run on: the real API server and the machine's clock. leasehold.testing has another host."""
-from __future__ import annotations
-
+import asyncio
 import threading
 import time
-from typing import TYPE_CHECKING, Optional
 
 from . import _native
-
-if TYPE_CHECKING:
-    import asyncio
-
-    from ._base import BaseService
+lazy from ._base import BaseService
 
 
 class Host:
@@ -32,7 +26,7 @@ class Host:
         """The clock of Event.stop_by_ns."""
         return time.clock_gettime_ns(time.CLOCK_BOOTTIME)
 
-    def _wait(self, event: threading.Event, seconds: Optional[float]) -> bool:
+    def _wait(self, event: threading.Event, seconds: float | None) -> bool:
         """As event.wait(), on the clock of this host."""
         return event.wait(seconds)
 

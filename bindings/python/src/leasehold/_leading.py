@@ -1,13 +1,10 @@
 """Work that runs while this process leads: what threads and tasks have in common."""
-from __future__ import annotations
-
-import builtins
 import contextlib
 import os
 import sys
 import threading
 import traceback
-from typing import Iterable, Iterator, Optional, Union
+from collections.abc import Iterable, Iterator
 
 from ._base import BaseService, log
 from ._group import Event, EventKind, Group, Term, TermEnded
@@ -29,12 +26,12 @@ def _in_gunicorn_master() -> bool:
     return False
 
 
-def _is_stale(error: BaseException, term: Optional[Term]) -> bool:
+def _is_stale(error: BaseException, term: Term | None) -> bool:
     """Whether the work of a valid term has checked an earlier term of its group. It would probably do so in each later term, too."""
     return isinstance(error, TermEnded) and term is not None and error._election == term.group._election() and term.is_valid()
 
 
-def _only_ends_the_term(error: BaseException, term: Optional[Term], outer: tuple[BaseException, ...] = ()) -> bool:
+def _only_ends_the_term(error: BaseException, term: Term | None, outer: tuple[BaseException, ...] = ()) -> bool:
     """Whether this is the TermEnded of Term.check(), perhaps wrapped by `raise ... from` or by a TaskGroup. __context__ does not count: a last
     save that fails in a `finally` has it, too. `term`: that of the work."""
     if isinstance(error, TermEnded):
@@ -42,9 +39,7 @@ def _only_ends_the_term(error: BaseException, term: Optional[Term], outer: tuple
     if any(error is seen for seen in outer):  # causes can form a circle
         return False
 
-    inner = [error.__cause__] if error.__cause__ else []
-    if isinstance(error, getattr(builtins, "BaseExceptionGroup", ())):  # since Python 3.11
-        inner = list(getattr(error, "exceptions", ()))
+    inner = error.exceptions if isinstance(error, BaseExceptionGroup) else [error.__cause__] if error.__cause__ else []
     return bool(inner) and all(_only_ends_the_term(each, term, (*outer, error)) for each in inner)
 
 
@@ -59,7 +54,7 @@ class Leading:
         self.open: set[Group] = set()  # groups that have not closed yet
 
     @contextlib.contextmanager
-    def campaign(self, names: Union[str, Iterable[str]], kill_if_late: bool, options: GroupOptions) -> Iterator[None]:
+    def campaign(self, names: str | Iterable[str], kill_if_late: bool, options: GroupOptions) -> Iterator[None]:
         """Opens the groups, and runs the block before any of their events is read."""
         if _in_gunicorn_master():
             log.warning(IN_MASTER)
@@ -113,7 +108,7 @@ class Leading:
         if not self.open:
             self.end()
 
-    def failed(self, failure: BaseException, term: Optional[Term] = None) -> None:
+    def failed(self, failure: BaseException, term: Term | None = None) -> None:
         """After an exception of the work, this process leaves all elections, and lead() raises it. It is also logged, since the program may
         never look at the result of the task or thread that runs lead()."""
         if not _only_ends_the_term(failure, term):

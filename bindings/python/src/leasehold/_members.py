@@ -1,9 +1,6 @@
 """The members of a cluster: Pods that the option `selector` chooses."""
-from __future__ import annotations
-
 import ctypes
 import dataclasses
-from typing import Optional
 
 from . import _errors, _native
 
@@ -21,7 +18,7 @@ class Member:
     terminating: bool  # the Pod is being deleted
 
 
-def read_members(library: _native.Library, handle: Optional[int]) -> tuple[Member, ...]:
+def read_members(library: _native.Library, handle: int | None) -> tuple[Member, ...]:
     """Copies the library's object. Sorted by name."""
     return tuple(
         Member(library.members_name(handle, i).decode(), library.members_uid(handle, i).decode(), library.members_address(handle, i).decode(),
@@ -40,7 +37,7 @@ class Roster:
     def __reduce__(self) -> tuple[type[str], tuple[str]]:
         return str, (repr(self),)  # as for Group
 
-    def members(self) -> Optional[tuple[Member, ...]]:
+    def members(self) -> tuple[Member, ...] | None:
         """The members that are known now, sorted by name; None: the server has not answered yet."""
         handle = ctypes.c_void_p()
         if not self._handle or _errors.check(self._library.roster_members(self._handle, ctypes.byref(handle))) == 0:

@@ -4,13 +4,12 @@ ctypes releases the lock of the Python interpreter (GIL) during each call, so no
 the lease, never runs Python code, so a long garbage collection cannot cost the lease. This is why no log function is set: the library would
 call it while it holds the service's mutex, and the function would wait for the GIL.
 """
-from __future__ import annotations
-
 import ctypes
 import pathlib
 import weakref
+from collections.abc import Callable
 from ctypes import POINTER, c_bool, c_char, c_char_p, c_int, c_int64, c_size_t, c_uint32, c_uint64, c_void_p
-from typing import Any, Callable, Optional
+from typing import Any
 
 
 class TermStruct(ctypes.Structure):
@@ -29,7 +28,7 @@ class Handle:
 
     It is NULL after that: the garbage collector drops it before it runs the `finally` of a coroutine in the same garbage, which may still use it."""
 
-    def __init__(self, address: Optional[int], unref: Callable[[Optional[int]], object]) -> None:
+    def __init__(self, address: int | None, unref: Callable[[int | None], object]) -> None:
         self._as_parameter_ = pointer = c_void_p(address)
 
         def drop() -> None:

@@ -1,11 +1,10 @@
 """Options: the names of the C library with `_` instead of `-`, and values of Python."""
-from __future__ import annotations
-
 import contextlib
 import datetime
 import math
 import os
-from typing import Any, Iterator, Mapping
+from collections.abc import Iterator, Mapping
+from typing import Any
 
 from . import _errors
 from ._host import Host

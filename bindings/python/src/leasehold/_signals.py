@@ -3,8 +3,6 @@
 Python runs a handler some time after its signal, and forgets the signals that a child gets right after fork(). multiprocessing.Pool would wait for ever
 for such a child. So the signals are blocked during fork(), until the child has the earlier handlers again.
 """
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

@@ -3,8 +3,6 @@
 Nothing records which code has started them, so each one counts that has begun during the term. That is only a suspicion, since a library may have
 started it for good. So strays matter only after a clean-up was interrupted.
 """
-from __future__ import annotations
-
 import contextlib
 import glob
 import os

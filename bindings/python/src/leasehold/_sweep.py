@@ -4,8 +4,6 @@ A cancellation of the work's task does not prove that: asyncio.timeout(), TaskGr
 task waits beside it, which the program can find only by asyncio.all_tasks(). A sweep cancels both tasks in one turn of the event loop, or only the
 decoy if the work's task has ended.
 """
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import functools

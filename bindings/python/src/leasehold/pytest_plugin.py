@@ -1,18 +1,13 @@
 """The fixture `leasehold_cluster`. pytest finds it by itself, since the package names it as a plugin."""
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Iterator
+from collections.abc import Iterator
 
 import pytest
 
-if TYPE_CHECKING:
-    from .testing import Cluster
+lazy from .testing import Cluster  # pytest loads this file in each project
 
 
 def _cluster() -> Iterator[Cluster]:
     """A Kubernetes cluster in memory, see leasehold.testing."""
-    from .testing import Cluster
-
     with Cluster() as cluster:
         yield cluster
 

@@ -17,8 +17,6 @@ starts and stops on time, within 0.1 s or 1 % of the jump. Leases are renewed on
 
 The clock does not wait for a real socket or child process, so asyncio.wait_for() around one times out at once. Test such work with `leasehold dev`.
 """
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import ctypes
@@ -27,9 +25,10 @@ import functools
 import inspect
 import threading
 import time
+from collections.abc import Callable, Iterator
 from ctypes import c_bool, c_char_p, c_int, c_uint64, c_void_p
 from types import TracebackType
-from typing import Any, Callable, Iterator, Optional, Union
+from typing import Any, Self
 
 from . import _errors, _host, _native
 from ._base import BaseService
@@ -53,7 +52,7 @@ _FUNCTIONS: dict[str, tuple[Any, ...]] = {
     "testing_delete_pod": (c_int, c_void_p, c_char_p)}
 
 
-@functools.lru_cache(maxsize=None)
+@functools.cache
 def _load() -> _native.Library:
     return _native.Library("libleasehold-testing", {**_native.FUNCTIONS, **_FUNCTIONS})
 
@@ -75,11 +74,11 @@ class Cluster(_host.Host):
         _errors.check(self._library.service_open(ctypes.byref(handle), None))
         self._own = _native.Handle(handle.value, self._library.service_unref)  # a service that takes part in nothing
 
-    def __enter__(self) -> Cluster:
+    def __enter__(self) -> Self:
         self._before, _host.current = _host.current, self
         return self
 
-    def __exit__(self, kind: Optional[type[BaseException]], error: Optional[BaseException], traceback: Optional[TracebackType]) -> None:
+    def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, traceback: TracebackType | None) -> None:
         self.stop()
         _host.current = self._before
         self._loops.close()
@@ -125,7 +124,7 @@ class Cluster(_host.Host):
     def _now_ns(self) -> int:
         return int(self._library.service_now_ns(self._own))
 
-    def advance(self, duration: Union[float, datetime.timedelta]) -> None:
+    def advance(self, duration: float | datetime.timedelta) -> None:
         """Moves the clock forward, by seconds or a timedelta. Leases are renewed or expire on the way."""
         if isinstance(duration, datetime.timedelta):
             duration = duration.total_seconds()
@@ -140,7 +139,7 @@ class Cluster(_host.Host):
             time.sleep(PAUSE_S)
             self.advance(0.1)
 
-    def _wait(self, event: threading.Event, seconds: Optional[float]) -> bool:
+    def _wait(self, event: threading.Event, seconds: float | None) -> bool:
         if seconds is None:
             return event.wait()
         begin_ns = self._now_ns()
@@ -243,7 +242,7 @@ class Cluster(_host.Host):
             return
         select, difference = selector.select, loop.time() - self.time()
 
-        def jump(timeout: Optional[float] = None) -> Any:
+        def jump(timeout: float | None = None) -> Any:
             if timeout is None or timeout <= 0:
                 return select(timeout)
             begin_ns = self._now_ns()
