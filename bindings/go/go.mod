@@ -1,3 +1,3 @@
 module leasehold.dev/leasehold
 
-go 1.21
+go 1.27

@@ -65,11 +65,9 @@ func (s *Service) Lead(ctx context.Context, group string, work func(ctx context.
 
 // Wait waits, and reports whether the work may go on then. It returns false as soon as the work must stop. ctx is the context of the work.
 func (t Term) Wait(ctx context.Context, duration time.Duration) bool {
-	timer := time.NewTimer(duration)
-	defer timer.Stop()
 	select {
 	case <-ctx.Done():
-	case <-timer.C:
+	case <-time.After(duration):
 	}
 	return ctx.Err() == nil && t.Valid()
 }

@@ -5,6 +5,7 @@ package leasehold
 import (
 	"context"
 	"log/slog"
+	"sync"
 )
 
 // If the program's logger blocks, further events are not logged.
@@ -13,20 +14,20 @@ const unwrittenMax = 1024
 // startLogging returns a function that logs an event, and one that waits until all are written. A goroutine writes them, because a logger that
 // blocks must not delay the end of work.
 func startLogging(logger *slog.Logger) (log func(Event), end func()) {
-	events, written := make(chan Event, unwrittenMax), make(chan struct{})
-	go func() {
-		defer close(written)
+	events := make(chan Event, unwrittenMax)
+	var writer sync.WaitGroup
+	writer.Go(func() {
 		for event := range events {
 			write(logger, event)
 		}
-	}()
+	})
 	log = func(event Event) {
 		select {
 		case events <- event:
 		default:
 		}
 	}
-	return log, func() { close(events); <-written }
+	return log, func() { close(events); writer.Wait() }
 }
 
 func write(logger *slog.Logger, event Event) {

@@ -117,7 +117,7 @@ class Packages:
         program = self.folder / "go"
         program.mkdir(exist_ok=True)
         (program / "main.go").write_text((self.old.source / "tests/e2e/packages/candidate/main.go").read_text())
-        (program / "go.mod").write_text("module candidate\n\ngo 1.21\n\nrequire leasehold.dev/leasehold v0.0.0\n\n"
+        (program / "go.mod").write_text("module candidate\n\ngo 1.27\n\nrequire leasehold.dev/leasehold v0.0.0\n\n"
                                         f"replace leasehold.dev/leasehold => {ROOT}/bindings/go\n")
         output_of(["go", "build", "-buildvcs=false", "-o", "candidate", "."], program, **environment)
         self.leads(program / "candidate")

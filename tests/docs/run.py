@@ -303,7 +303,7 @@ class Document:
         if fence.language == "python":
             self.run_program(fence, sys.executable, source)
             return
-        (folder / "go.mod").write_text(f"module program\n\ngo 1.21\n\nrequire leasehold.dev/leasehold v0.0.0\n\n"
+        (folder / "go.mod").write_text(f"module program\n\ngo 1.27\n\nrequire leasehold.dev/leasehold v0.0.0\n\n"
                                        f"replace leasehold.dev/leasehold => {ROOT}/bindings/go\n")
         environment = {**self.environment, "PKG_CONFIG": "true", "CGO_CFLAGS": " ".join(self.flags("--cflags", "leasehold")),
                        "CGO_LDFLAGS": " ".join(self.flags("--libs", "leasehold")), "GOCACHE": str(self.build / "go-cache"), "GOTOOLCHAIN": "local",

@@ -21,7 +21,7 @@ from support.process import wait_for, whole_lines
 EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "examples"
 PACKAGES = pathlib.Path(__file__).resolve().parent / "packages"
 LIBRARY = BUILD / "src" / "library"
-GO_AT_LEAST = (1, 21)
+GO_AT_LEAST = (1, 27)
 
 
 class Example(Candidate):

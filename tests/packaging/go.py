@@ -20,7 +20,7 @@ from support.server import DevServer
 from support.skips import may_skip, skip
 
 TESTS = ROOT / "tests"
-AT_LEAST = (1, 21)
+AT_LEAST = (1, 27)
 MODULE, ADDRESS = "leasehold.dev/leasehold", "git.example.com/leasehold.git/bindings/go"
 PROGRAM = """package main
 
@@ -77,7 +77,7 @@ class Go(Outside):
         folder = self.folder / name
         folder.mkdir()
         (folder / "main.go").write_text(PROGRAM)
-        (folder / "go.mod").write_text("module program\n\ngo 1.21\n")
+        (folder / "go.mod").write_text("module program\n\ngo 1.27\n")
         return folder
 
     def test_from_git_and_from_a_folder_of_modules(self) -> None:

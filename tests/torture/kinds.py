@@ -82,7 +82,7 @@ def build_go(tools: Tools) -> Optional[str]:
     (folder / "leasehold.pc").write_text(
         f"Name: leasehold\nDescription: of this build\nVersion: {VERSION}\nCflags: -I{tools.source}/include\nLibs: -L{tools.library} -lleasehold\n")
     (folder / "main.go").write_text((WORKERS / "batches.go").read_text())
-    (folder / "go.mod").write_text("module batches\n\ngo 1.21\n\nrequire leasehold.dev/leasehold v0.0.0\n\n"
+    (folder / "go.mod").write_text("module batches\n\ngo 1.27\n\nrequire leasehold.dev/leasehold v0.0.0\n\n"
                                    f"replace leasehold.dev/leasehold => {tools.source}/bindings/go\n")
     environment = {**os.environ, "PKG_CONFIG_PATH": str(folder), "CGO_ENABLED": "1", "GOPROXY": "off", "GOTOOLCHAIN": "local", "GOWORK": "off"}
     subprocess.run([go, "build", "-buildvcs=false", "-o", tools.go_program, "."], cwd=folder, env=environment, check=True)

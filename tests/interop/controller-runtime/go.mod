@@ -1,6 +1,6 @@
 module leasehold.dev/tests/interop/controller-runtime
 
-go 1.26.0
+go 1.27
 
 require (
 	github.com/go-logr/logr v1.4.3

@@ -199,9 +199,7 @@ func TestSeveralGroups(t *testing.T) {
 	var started, ended sync.WaitGroup
 	for _, name := range []string{"reports", "mails", "bills"} {
 		started.Add(1)
-		ended.Add(1)
-		go func(name string) {
-			defer ended.Done()
+		ended.Go(func() {
 			if err := service.Lead(ctx, name, func(ctx context.Context, term Term) error {
 				started.Done()
 				<-ctx.Done()
@@ -209,7 +207,7 @@ func TestSeveralGroups(t *testing.T) {
 			}); err != nil {
 				t.Error(err)
 			}
-		}(name)
+		})
 	}
 	started.Wait()
 	cancel()
@@ -315,8 +313,7 @@ func TestBadInput(t *testing.T) {
 	d := startDev(t)
 	assertError := func(code int, sentence string, err error) {
 		t.Helper()
-		var e *Error
-		if !errors.As(err, &e) || e.Code != code || !strings.Contains(e.Sentence, sentence) {
+		if e, ok := errors.AsType[*Error](err); !ok || e.Code != code || !strings.Contains(e.Sentence, sentence) {
 			t.Errorf("got %v instead of %d with %s", err, code, sentence)
 		}
 	}

@@ -75,14 +75,12 @@ func TestMain(m *testing.M) {
 	}
 	var ended sync.WaitGroup
 	for name := range steps {
-		ended.Add(1)
-		go func(name string) {
-			defer ended.Done()
+		ended.Go(func() {
 			_ = service.Lead(context.Background(), name, func(ctx context.Context, term Term) error {
 				steps[name](ctx, term, func() { fmt.Println(name) })
 				return service.Stop()
 			})
-		}(name)
+		})
 	}
 	ended.Wait()
 	service.Close()
@@ -140,7 +138,7 @@ func TestFreeze(t *testing.T) {
 	}
 }
 
-// Since Go 1.23, net/http returns the cause of the context. With %v, only its text is left.
+// net/http returns the cause of the context. With %v, only its text is left.
 func TestEndDuringARequest(t *testing.T) {
 	d := startDev(t)
 	service := d.open(Config{})

@@ -1,6 +1,6 @@
 module leasehold.dev/candidate
 
-go 1.21
+go 1.27
 
 require leasehold.dev/leasehold v0.0.0
 
