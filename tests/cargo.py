@@ -13,7 +13,7 @@ from typing import Optional
 
 from support.skips import skip
 
-AT_LEAST = (1, 90)  # older ones cannot package crates of a workspace that need each other
+AT_LEAST = (1, 100)
 NO_CARGO = f"no cargo {AT_LEAST[0]}.{AT_LEAST[1]} or newer on PATH or in ~/.cargo/bin; set CARGO to one"
 CRATES = pathlib.Path(__file__).resolve().parents[1] / "bindings" / "rust"
 

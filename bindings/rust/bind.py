@@ -134,7 +134,7 @@ def file_of(header: str, text: str) -> str:
     body = "\n".join(rust for kind, rust in found if kind == "item")
     functions = "\n".join(rust for kind, rust in found if kind == "function")
     if functions:
-        body += ("\n" if body else "") + f'extern "C" {{\n{functions}}}\n'
+        body += ("\n" if body else "") + f'unsafe extern "C" {{\n{functions}}}\n'
     uses = [f"use std::ffi::{{{', '.join(names)}}};\n" if len(names) > 1 else f"use std::ffi::{names[0]};\n"
             for names in [[n for n in ("c_char", "c_int", "c_void") if re.search(rf"\b{n}\b", body)]] if names]
     uses += ["use std::marker::{PhantomData, PhantomPinned};\n"] if "PhantomData" in body else []

@@ -75,7 +75,7 @@ def rust(program: Program, folder: pathlib.Path) -> list[object]:
             flags.append(f"-Ldependency={os.path.dirname(file)}")
             if message["target"]["name"] in ("leasehold", "tokio"):
                 flags.append(f"--extern={message['target']['name']}={file}")
-    must(folder, pathlib.Path(cargo).with_name("rustc"), "--edition=2021", "-Cstrip=symbols", *dict.fromkeys(flags), source, "-o", "program")
+    must(folder, pathlib.Path(cargo).with_name("rustc"), "--edition=2024", "-Cstrip=symbols", *dict.fromkeys(flags), source, "-o", "program")
     return [folder / "program"]
 
 

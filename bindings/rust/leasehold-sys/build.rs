@@ -1,11 +1,10 @@
 //! Finds libleasehold by pkg-config, or else compiles it from the source in `c/`.
 use std::env;
 use std::path::{Path, PathBuf};
-use std::process::{exit, Command};
+use std::process::{Command, exit};
 
 /// The folders of `c/src` that make up the library, as in src/library/CMakeLists.txt.
-const MODULES: &str =
-    "balancer base camel cluster election http io kube library membership roster service service/features service_state settings wire";
+const MODULES: &str = "balancer base camel cluster election http io kube library membership roster service service/features service_state settings wire";
 /// What the test double has in addition.
 const TESTING_MODULES: &str = "fake/store fake/testing";
 /// Stands in for the files that read YAML, in a build without kubeconfigs.
@@ -36,8 +35,12 @@ fn main() {
     if must_compile || !find_installed() {
         if env::var_os("LEASEHOLD_NO_BUNDLED").is_some_and(|value| !value.is_empty()) {
             fail(match must_compile {
-                true => "the features bundled, vendored and testing compile the library: leave them out, or unset LEASEHOLD_NO_BUNDLED",
-                false => "pkg-config finds no leasehold 0.1 that is as new as this crate: install it, set PKG_CONFIG_PATH, or unset LEASEHOLD_NO_BUNDLED",
+                true => {
+                    "the features bundled, vendored and testing compile the library: leave them out, or unset LEASEHOLD_NO_BUNDLED"
+                }
+                false => {
+                    "pkg-config finds no leasehold 0.1 that is as new as this crate: install it, set PKG_CONFIG_PATH, or unset LEASEHOLD_NO_BUNDLED"
+                }
             });
         }
         compile();

@@ -16,7 +16,7 @@ pub use bound::*;
 use curl_sys as _; // links libcurl
 
 #[cfg(feature = "testing")]
-extern "C" {
+unsafe extern "C" {
     /// [`leasehold_service_open()`] of the test double. All other functions of the library take its services, except those below.
     pub fn leasehold_testing_service_open(
         ret: *mut *mut leasehold_service,

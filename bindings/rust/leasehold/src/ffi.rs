@@ -1,9 +1,9 @@
 //! All calls of the C library, as safe functions. No other module has unsafe code.
 #![allow(unsafe_code)]
-use std::ffi::{c_char, c_int, c_void, CStr, CString};
+use std::ffi::{CStr, CString, c_char, c_int, c_void};
 use std::marker::PhantomData;
-use std::panic::{catch_unwind, AssertUnwindSafe};
-use std::ptr::{null, null_mut, NonNull};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::ptr::{NonNull, null, null_mut};
 use std::sync::atomic::{AtomicI64, AtomicUsize, Ordering};
 use std::sync::{Arc, Once};
 
@@ -254,11 +254,7 @@ impl Service {
         }
         // SAFETY: the handle is valid, and `on_event` lives until the call returns.
         let code = unsafe { (self.host.run)(self.handle.as_ptr(), Some(call::<F>), (&raw mut on_event).cast()) };
-        if code < 0 {
-            Err(Error::new(code, String::new()))
-        } else {
-            Ok(())
-        }
+        if code < 0 { Err(Error::new(code, String::new())) } else { Ok(()) }
     }
 
     /// For the test double: whether turn() has something to do. A timeout of -1 waits for that.
@@ -347,11 +343,7 @@ impl Service {
     pub(crate) fn guard(&self, group: &Group) -> Result<(), Error> {
         // SAFETY: the handle is valid.
         let code = unsafe { sys::leasehold_fence_guard(group.0.as_ptr()) };
-        if code < 0 {
-            Err(self.error(code))
-        } else {
-            Ok(())
-        }
+        if code < 0 { Err(self.error(code)) } else { Ok(()) }
     }
 }
 
@@ -430,11 +422,7 @@ impl Group {
     pub(crate) fn resign(&self, again_after_ns: u64) -> Result<(), Error> {
         // SAFETY: the handle is valid.
         let code = unsafe { sys::leasehold_group_resign(self.0.as_ptr(), again_after_ns) };
-        if code < 0 {
-            Err(Error::new(code, String::new()))
-        } else {
-            Ok(())
-        }
+        if code < 0 { Err(Error::new(code, String::new())) } else { Ok(()) }
     }
 
     /// `term` must have begun.
@@ -590,11 +578,7 @@ mod testing {
     /// All functions need a service of the test double, or a group of one.
     impl Service {
         fn check(&self, code: c_int) -> Result<(), Error> {
-            if code < 0 {
-                Err(self.error(code))
-            } else {
-                Ok(())
-            }
+            if code < 0 { Err(self.error(code)) } else { Ok(()) }
         }
 
         pub(crate) fn advance(&self, ns: u64) -> Result<(), Error> {

@@ -1,5 +1,5 @@
 //! Runs a future while this process leads.
-use std::future::{poll_fn, Future};
+use std::future::poll_fn;
 use std::pin::pin;
 use std::task::Poll;
 

@@ -1,13 +1,13 @@
 //! Log lines for the crate `log`, unless the program has set a function of its own.
 use std::io::Write;
-use std::sync::mpsc::{sync_channel, Receiver, Sender, SyncSender};
-use std::sync::{mpsc, OnceLock};
+use std::sync::mpsc::{Receiver, Sender, SyncSender, sync_channel};
+use std::sync::{OnceLock, mpsc};
 use std::thread;
 use std::time::Duration;
 
 use log::{Level, LevelFilter};
 
-use crate::{ffi, Event, EventKind, LogLevel};
+use crate::{Event, EventKind, LogLevel, ffi};
 
 /// If the program's logger blocks, further lines are dropped.
 const UNWRITTEN_MAX: usize = 1024;

@@ -12,7 +12,7 @@ use crate::logging::Logging;
 use crate::members::Changes;
 use crate::settings::EXTENDED_EVENTS;
 use crate::watched::Watched;
-use crate::{ffi, Error, Event, Events, Group, Members, Settings};
+use crate::{Error, Event, Events, Group, Members, Settings, ffi};
 
 /// The connection to one API server, with the groups that this process takes part in there. Clones refer to the same connection.
 ///

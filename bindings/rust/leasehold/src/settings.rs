@@ -8,9 +8,9 @@ use std::time::Duration;
 
 use leasehold_sys as sys;
 
-use crate::ffi::{c_string, LogFunction, Options};
-use crate::logging::Logging;
 use crate::Error;
+use crate::ffi::{LogFunction, Options, c_string};
+use crate::logging::Logging;
 
 pub(crate) const EXTENDED_EVENTS: &CStr = c"extended-events";
 

@@ -34,7 +34,7 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::{Duration, Instant};
 
 use crate::service::Shared;
-use crate::{ffi, Error, Group};
+use crate::{Error, Group, ffi};
 
 /// How long a call waits for the services. A waker or a log function of the program may block their threads.
 const SETTLE_TIMEOUT: Duration = Duration::from_secs(10);

@@ -1,10 +1,10 @@
 //! Elections on `leasehold dev`, without a runtime.
 mod dev;
 
-use std::panic::{catch_unwind, AssertUnwindSafe};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 
-use dev::{until, Dev, PATIENCE};
+use dev::{Dev, PATIENCE, until};
 use leasehold::{Error, EventKind, Reason, Service, Settings};
 
 #[test]

@@ -5,11 +5,11 @@ mod dev;
 use std::future::pending;
 use std::io::{Read, Write};
 use std::os::{fd::OwnedFd, unix::net::UnixStream};
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
-use dev::{until, Dev, PATIENCE};
+use dev::{Dev, PATIENCE, until};
 use leasehold::{EventKind, Term};
 use tokio::time::{sleep, timeout};
 use tokio_stream::StreamExt;

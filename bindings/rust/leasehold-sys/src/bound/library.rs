@@ -2,7 +2,7 @@
 
 use std::ffi::{c_char, c_int};
 
-extern "C" {
+unsafe extern "C" {
     /// Returns the version of the loaded library: major \<\< 16 | minor \<\< 8 | patch.
     pub fn leasehold_version() -> u32;
 

@@ -26,7 +26,7 @@ pub const LEASEHOLD_MEMBER_CHANGED: c_int = 3;
 /// removed, otherwise the set `after`.
 pub type leasehold_members_compare_fn = unsafe extern "C" fn(user: *mut c_void, difference: c_int, members: *const leasehold_members, index: usize);
 
-extern "C" {
+unsafe extern "C" {
     /// Follows the Pods that are members, from the next leasehold_service_dispatch() on. LEASEHOLD_EVENT_MEMBERS_CHANGED reports each change.
     ///
     /// Four settings say which Pods are members. `overrides` may change them for this roster; NULL: those of the service.
