@@ -2,7 +2,7 @@
 ARG LEASEHOLD=leasehold:0.1.15
 FROM $LEASEHOLD AS leasehold
 
-FROM eclipse-temurin:17-jre
+FROM eclipse-temurin:25-jre
 COPY --from=leasehold /leasehold /usr/local/bin/leasehold
 COPY target/shop.jar /app/
 USER 65532:65532

@@ -139,10 +139,9 @@ def test_a_configurer_waits_on_a_standby(tmp_path: pathlib.Path, version: str) -
 
 
 @both_versions
-def test_virtual_threads_and_the_remedies(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch, version: str) -> None:
+def test_virtual_threads_and_the_remedies(tmp_path: pathlib.Path, version: str) -> None:
     application = ["-Dspring.threads.virtual.enabled=true", "-Dspring.quartz.auto-startup=false", f"-Dbroker=127.0.0.1:{free_port()}",
                    "-Dlogging.level.org.apache.kafka=error", *jobs(version, *BEANS, "Remedies")]
-    monkeypatch.setenv("PATH", str(spring_shop.java_with_virtual_threads()), prepend=os.pathsep)
     with behind_a_leader(tmp_path, application) as (leader, shop):
         has_run(shop, {"cache"})
         idle(shop)
@@ -312,7 +311,7 @@ def test_modernizer_accepts_the_class(tmp_path: pathlib.Path, example: pathlib.P
     """JHipster runs it in `mvn package`."""
     shutil.copytree(example / "src/main", tmp_path / "src/main")
     shutil.copy(example / "pom.xml", tmp_path)
-    maven(tmp_path, "compile", *(f"org.gaul:modernizer-maven-plugin:{version}:modernizer" for version in ("2.7.0", "3.4.0")), "-Dmodernizer.javaVersion=21")
+    maven(tmp_path, "compile", "org.gaul:modernizer-maven-plugin:3.5.0:modernizer", "-Dmodernizer.javaVersion=25")
 
 
 # ---- several readers of the turn ----

@@ -1,14 +1,12 @@
 #!/usr/bin/env python3
 """Builds examples/spring for both major versions of Spring Boot: as it is, with the jobs of spring-jobs/, and beside Camel.
 
-As a program, it only builds. That needs a JDK and Maven, and the network for the first time. Without a Java 21 or newer, it needs micromamba.
+As a program, it only builds. That needs a JDK and Maven, and the network for the first time.
 """
 from __future__ import annotations
 
 import pathlib
-import re
 import shutil
-import subprocess
 
 from interop import camel_shop
 from interop.camel_shop import QUICK_START, compiled, libraries, maven
@@ -18,9 +16,8 @@ from interop.realserver import HERE, REPOSITORY
 EXAMPLE, ADDITIONS = REPOSITORY / "examples/spring", HERE / "spring-jobs"
 SOURCES = EXAMPLE / "src/main/java/example"
 CLASS = SOURCES / "LeaderJobs.java"
-NEWEST = "4.2.0"
-VERSIONS = {NEWEST: "5.1.0", "3.5.16": "4.3.0"}  # of Spring Boot, and of its spring-cloud-context
-VIRTUAL_THREADS_SINCE = 21
+NEWEST = "4.2.1"
+VERSIONS = {NEWEST: "5.1.1", "3.5.16": "4.3.0"}  # of Spring Boot, and of its spring-cloud-context
 
 
 def sources() -> list[pathlib.Path]:
@@ -55,23 +52,8 @@ def beside_camel() -> list[object]:
     return [option, classes, *words, "Scheduling", "Reports", "LeaderJobs"]
 
 
-def java_with_virtual_threads() -> pathlib.Path:
-    """The folder of its programs. Debian 12 has only Java 17."""
-    for release in sorted(pathlib.Path("/usr/lib/jvm").glob("*/release")):
-        version = re.search(r'JAVA_VERSION="(\d+)', release.read_text())
-        if version and int(version[1]) >= VIRTUAL_THREADS_SINCE:
-            return release.parent / "bin"
-
-    package = f"openjdk={VIRTUAL_THREADS_SINCE}"
-    with made_of(ADDITIONS / "pom.xml", words=(package,)) as (place, missing):
-        if missing:
-            subprocess.run(["micromamba", "create", "-y", "-q", "-p", place / "java", "-c", "conda-forge", package], check=True)
-    return place / "java/bin"
-
-
 if __name__ == "__main__":
     for each in VERSIONS:
         jobs(each)
         packaged(each)
     beside_camel()
-    java_with_virtual_threads()
