@@ -22,9 +22,8 @@ struct program_traits {
     int64_t long_lease_max_ns; /* as in struct election_settings */
 
     /* Where its work runs, see io/local_lock.h. */
-    bool work_is_elsewhere;   /* in programs that this process did not start */
-    bool started_by_init;     /* below a `leasehold run` that is PID 1 of the container */
-    bool ignores_application; /* see kube_ignores_application(); the host sets it in the options of its service */
+    bool work_is_elsewhere; /* in programs that this process did not start */
+    bool started_by_init;   /* below a `leasehold run` that is PID 1 of the container */
 
     /* What the library shows for it. */
     bool shares_terminal;      /* a person runs it at a terminal, where a credential plugin may show its login */

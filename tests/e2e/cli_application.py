@@ -124,10 +124,10 @@ class Application(Workers):
         for name in "bc":
             self.pod(name, "--revision", "new", "--healthy-after", "1s")
             wait_for(lambda name=name: "revision new is proven" in (self.folder / f"{name}.log").read_text(), "a proof")
-        self.shrinks_to(1170, "term", "home", "proofs")
+        self.shrinks_to(1120, "term", "proofs")
 
         self.transfer("c")
-        self.shrinks_to(1170, "term", "home", "proofs")
+        self.shrinks_to(1120, "term", "proofs")
 
     def test_the_credential_plugin_of_the_application_does_not_run(self):
         ran = self.folder / "ran"

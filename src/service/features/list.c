@@ -2,7 +2,6 @@
 
 const struct feature *const feature_list[FEATURES] = {
     [FEATURE_OTHER_LOCKS] = &other_locks_feature,
-    [FEATURE_HOME_NOTE] = &home_note_feature,
     [FEATURE_RESTORED] = &restored_feature,
     [FEATURE_HANDOVER] = &handover_feature,
     [FEATURE_STOP_NOTE] = &stop_note_feature,

@@ -23,7 +23,6 @@
 
 enum {
     FEATURE_OTHER_LOCKS,       /* the lock of an earlier release, and Camel's */
-    FEATURE_HOME_NOTE,         /* a holder says that it ignores its application's kubeconfig */
     FEATURE_RESTORED,          /* fencing tokens that go backwards */
     FEATURE_HANDOVER,          /* resign, transfer */
     FEATURE_STOP_NOTE,         /* a leader says that its work is stopping */
@@ -42,7 +41,7 @@ enum {
     FEATURES
 };
 
-extern const struct feature other_locks_feature, home_note_feature, restored_feature, handover_feature, rollout_feature, preemption_feature,
+extern const struct feature other_locks_feature, restored_feature, handover_feature, rollout_feature, preemption_feature,
     withdrawals_feature, heirs_feature, long_wait_feature, once_every_feature, pod_label_feature, kubernetes_events_feature,
     label_repair_feature, reminder_feature, late_work_feature, relief_feature, stop_note_feature;
 
