@@ -122,8 +122,8 @@ void conversion_make(const struct call *call, const struct inject_request *reque
     if (inject_plan(&ret->request, call->input, call->input_size, &ret->result))
         render(call, ret);
 
-    ret->keeps_image = !request->image && ret->result.was_wrapped && !ret->result.uses_default_image;
-    ret->lacks_image = !request->image && !request->default_image[0] && !ret->keeps_image;
+    bool keeps_image = ret->result.was_wrapped && !ret->result.uses_default_image;
+    ret->lacks_image = !request->image && !request->default_image[0] && !keeps_image;
     if (ret->lacks_image)
         ret->code = EXIT_USAGE;
 }

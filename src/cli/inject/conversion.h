@@ -8,7 +8,6 @@ struct conversion {
     struct inject_request request;
     struct inject result;         /* points to `request` */
     char *output;                 /* YAML; it is of use only with EXIT_OK */
-    bool keeps_image;             /* Leasehold's image is that of the input, so it may have another version */
     bool lacks_image;             /* neither the request nor the input names Leasehold's image */
     bool is_complete;             /* the workload, its command and the options of `run` are known */
     char failover[MESSAGE_MAX];   /* how long a failover takes */

@@ -11,7 +11,6 @@
 #define PREFLIGHT_HEAD                                                                                                                     \
     "# Only for `kubectl create`: as a post-renderer or in Git, this would replace your application.\n"                                    \
     "# To remove it, in its namespace: kubectl delete pod,role,rolebinding,serviceaccount -l " PREFLIGHT_LABEL "\n"
-#define IF_SAME_VERSION "without --image, the workload keeps its image of Leasehold; if that has version " LEASEHOLD_VERSION_STRING ", "
 
 static void print_notes(const struct arguments *a, const struct conversion *c)
 {
@@ -19,7 +18,7 @@ static void print_notes(const struct arguments *a, const struct conversion *c)
     if (j->uses_default_image)
         cli_log(a->command->name, "using the image %s; give --image for another one", j->request->default_image);
     if (!j->request->is_preflight)
-        cli_log(a->command->name, "%s%s", c->keeps_image ? IF_SAME_VERSION : "", c->failover);
+        cli_log(a->command->name, "%s", c->failover);
     if (c->short_stop[0] && !j->names_long_stop)
         cli_log(a->command->name, "warning: %s", c->short_stop);
     TREE_EACH (warning, j->warnings)

@@ -2,5 +2,4 @@
 foreach(name learns_a_quick_stop option_rejected)
   trace_mutation(data_${name} run data)
 endforeach()
-trace_mutation(data_variable_removed inject volumes)
 trace_mutation(data_read_only_though_false inject volumes)

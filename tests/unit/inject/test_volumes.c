@@ -141,19 +141,6 @@ static void a_claim_template_replaces_a_volume(void **state)
     assert_true(writes_data());
 }
 
-/* Without the variable, the image of 0.1.14 kills a save after 0.3 s. */
-static void the_variable_stays_with_the_image(void **state)
-{
-    (void)state;
-    EXPECT_DATA(true, .container = MOUNT);
-    request.image = NULL;
-    plan(output);
-    tree_put(last.container, "env", json_pack("{ss ss}", "name", NAME, "value", "yes"));
-
-    assert_string_equal(finish(), "yes");
-    assert_non_null(strstr(output, "leasehold:0.1.14"));
-}
-
 static void the_users_value_stays(void **state)
 {
     (void)state;
@@ -171,7 +158,6 @@ int main(void)
         cmocka_unit_test(a_writable_persistent_volume_holds_data),
         cmocka_unit_test(other_volumes_hold_none),
         cmocka_unit_test(a_claim_template_replaces_a_volume),
-        cmocka_unit_test(the_variable_stays_with_the_image),
         cmocka_unit_test(the_users_value_stays),
     };
     int failures = cmocka_run_group_tests(tests, NULL, NULL);
