@@ -16,14 +16,14 @@ static bool somebody_leads(const struct model_settings *set, const struct model_
 /* Chooses a move that is not a fault. Time passes only if there is no other move. */
 static struct model_move fair(const struct model_move *moves, int count)
 {
-    static const bool fault[MOVE_KINDS] = {
-        [MOVE_APPLY_TWICE] = true,   [MOVE_GIVE_UP_LATE] = true, [MOVE_FREEZE] = true,       [MOVE_CRASH] = true,
-        [MOVE_RESIGN] = true,        [MOVE_DELETE] = true,       [MOVE_SHORTEN] = true,      [MOVE_GIVE_UP_READ] = true,
-        [MOVE_GIVE_UP_WRITE] = true, [MOVE_LENGTHEN] = true,     [MOVE_MEND] = true,         [MOVE_RESTORE] = true,
-        [MOVE_CUT] = true,           [MOVE_NAME] = true,         [MOVE_PROMISE_LATE] = true, [MOVE_EMPTY] = true,
-        [MOVE_IMPORT] = true,        [MOVE_FORGE] = true,        [MOVE_WITHDRAW] = true,     [MOVE_NOTE] = true,
-        [MOVE_LEARN] = true,         [MOVE_CLEAR] = true
-    };
+    static const bool fault[MOVE_KINDS] = { [MOVE_APPLY_TWICE] = true, [MOVE_GIVE_UP_LATE] = true, [MOVE_FREEZE] = true,
+                                            [MOVE_CRASH] = true,       [MOVE_RESIGN] = true,       [MOVE_DELETE] = true,
+                                            [MOVE_SHORTEN] = true,     [MOVE_GIVE_UP_READ] = true, [MOVE_GIVE_UP_WRITE] = true,
+                                            [MOVE_LENGTHEN] = true,    [MOVE_MEND] = true,         [MOVE_RESTORE] = true,
+                                            [MOVE_CUT] = true,         [MOVE_NAME] = true,         [MOVE_PROMISE_LATE] = true,
+                                            [MOVE_EMPTY] = true,       [MOVE_IMPORT] = true,       [MOVE_FORGE] = true,
+                                            [MOVE_WITHDRAW] = true,    [MOVE_NOTE] = true,         [MOVE_LEARN] = true,
+                                            [MOVE_CLEAR] = true };
     for (int i = 0; i < count; i++)
         if (!fault[moves[i].kind])
             return moves[i];

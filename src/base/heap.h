@@ -37,6 +37,6 @@ static inline struct heap_node *heap_first(const struct heap *heap)
 }
 
 /* Returns the structure that contains a node, for example HEAP_OWNER(node, struct loop_timer, node). */
-#define HEAP_OWNER(pointer, type, member) ((type *)(void *)((char *)(pointer)-offsetof(type, member)))
+#define HEAP_OWNER(pointer, type, member) ((type *)(void *)((char *)(pointer) - offsetof(type, member)))
 
 #endif

@@ -132,11 +132,11 @@ int member_set_next_difference(const struct member_set *before, const struct mem
 {
     for (;;) {
         const struct member *old = before && *i < before->count ? before->members[*i] : NULL;
-        const struct member *new = after &&*j < after->count ? after->members[*j] : NULL;
+        const struct member *new = after && *j < after->count ? after->members[*j] : NULL;
         if (!old && !new)
             return 0;
         int order = !old ? 1 : !new ? -1 : old == new ? 0 : strcmp(member_name(old), member_name(new));
-        bool another = order == 0 && old != new &&strcmp(member_uid(old), member_uid(new)) != 0;
+        bool another = order == 0 && old != new && strcmp(member_uid(old), member_uid(new)) != 0;
         *i += order < 0 || (order == 0);
         /* When a Pod was replaced by another one with the same name, the new Pod is returned by the next call. By then
          * *i is behind the old one. */

@@ -28,10 +28,7 @@ struct grants {
     unsigned listeners;
 };
 
-#define GRANTS_NEW(stop_timeout_ns)                                                                                                        \
-    {                                                                                                                                      \
-        .mutex = PTHREAD_MUTEX_INITIALIZER, .step_ns = (stop_timeout_ns)                                                                   \
-    }
+#define GRANTS_NEW(stop_timeout_ns) { .mutex = PTHREAD_MUTEX_INITIALIZER, .step_ns = (stop_timeout_ns) }
 
 /* The process before this one, on whose grants the same programs rely, may have given some until `until_ns`. */
 void grants_inherit(struct grants *p, int64_t until_ns);

@@ -11,11 +11,7 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-#define CGROUP_NONE                                                                                                                        \
-    (struct cgroup)                                                                                                                        \
-    {                                                                                                                                      \
-        .procs_fd = -1, .kill_fd = -1, .freeze_fd = -1, .lock_fd = -1                                                                      \
-    }
+#define CGROUP_NONE (struct cgroup){ .procs_fd = -1, .kill_fd = -1, .freeze_fd = -1, .lock_fd = -1 }
 
 enum { CGROUP_LIMITS_MAX = 192 };
 

@@ -79,7 +79,7 @@ int spawn_prepare(struct spawn_environment *environment, const struct supervisor
         environment->list[environment->count + i] = environment->text[i];
     }
     /* execve(2) takes char *const [] for historical reasons; it does not write to the strings. */
-    environment->shell[0] = (char *)(uintptr_t) "sh";
+    environment->shell[0] = (char *)(uintptr_t)"sh";
     environment->shell[1] = (char *)(uintptr_t)options->path;
     for (size_t i = 1; i < arguments; i++)
         environment->shell[i + 1] = options->argv[i];

@@ -357,10 +357,7 @@ static void open_file(struct choice c)
     files[c.number % FILES] = (struct file){ fd, status.st_ino };
 }
 
-#define STEP(run, percent)                                                                                                                 \
-    {                                                                                                                                      \
-        run, #run, percent                                                                                                                 \
-    }
+#define STEP(run, percent) { run, #run, percent }
 static const struct step {
     void (*run)(struct choice c);
     const char *name;

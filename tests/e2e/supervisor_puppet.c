@@ -50,7 +50,7 @@ static int test_fd;
 static struct {
     _Atomic int64_t now_ns;
     _Atomic int64_t signals_handled;
-} * board;
+} *board;
 
 /* The keeper's timers, in virtual time. 0: not armed. */
 static timer_t kill_timer;

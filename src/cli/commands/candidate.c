@@ -192,7 +192,8 @@ enum { FLAG_HTTP, FLAG_STATUS_FILE, FLAG_CHECK, FLAG_CHECK_INTERVAL, FLAG_CHECK_
 
 #define FLAGS_WITH(http_help)                                                                                                              \
     {                                                                                                                                      \
-        [FLAG_HTTP] = HTTP_FLAG(http_help), [FLAG_STATUS_FILE] = STATUS_FILE_FLAG,                                                         \
+        [FLAG_HTTP] = HTTP_FLAG(http_help),                                                                                                \
+        [FLAG_STATUS_FILE] = STATUS_FILE_FLAG,                                                                                             \
         [FLAG_CHECK] = { "check", 0, "COMMAND",                                                                                            \
                          .help = "health check of the program beside this candidate: a shell command that runs regularly; while it keeps " \
                                  "failing, another candidate can lead" },                                                                  \

@@ -14,10 +14,7 @@
 #define SHELL "/bin/sh"                   /* runs the commands of --check and --cleanup. An image without it needs the path of a program */
 #define CHECK_INTERVAL_NS (10 * NS_PER_S) /* --check-interval */
 #define CHECK_INTERVAL_MIN_NS (100 * NS_PER_MS)
-#define CHECK_INTERVAL_FLAG                                                                                                                \
-    {                                                                                                                                      \
-        "check-interval", 0, "DURATION", .help = "time between two checks, and the time limit of a check [10s]"                            \
-    }
+#define CHECK_INTERVAL_FLAG { "check-interval", 0, "DURATION", .help = "time between two checks, and the time limit of a check [10s]" }
 enum { CHECK_FAILURES = 3, CHECK_FAILURES_MAX = 1000 }; /* --check-failures */
 
 struct check;

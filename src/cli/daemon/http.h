@@ -5,10 +5,7 @@
 #include "cli/options/command.h"
 
 #define HTTP_HELP "serve /livez, /readyz, /leader, /events and /metrics at this address"
-#define HTTP_FLAG(help_text)                                                                                                               \
-    {                                                                                                                                      \
-        "http", 0, "ADDRESS:PORT", .help = (help_text)                                                                                     \
-    }
+#define HTTP_FLAG(help_text) { "http", 0, "ADDRESS:PORT", .help = (help_text) }
 
 /* Opens a socket that listens on `address`. Returns the descriptor, or -1 after printing an error. */
 int http_listen(const char *command, const char *address);

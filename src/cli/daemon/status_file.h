@@ -10,10 +10,7 @@
 
 #include "cli/options/command.h"
 
-#define STATUS_FILE_FLAG                                                                                                                   \
-    {                                                                                                                                      \
-        "status-file", 0, "FILE", .help = "keep the present state in this file, as JSON"                                                   \
-    }
+#define STATUS_FILE_FLAG { "status-file", 0, "FILE", .help = "keep the present state in this file, as JSON" }
 
 struct status_file;
 

@@ -12,9 +12,8 @@
 #include "cli/run/run.h"
 
 enum { FLAG_PLAIN, FLAG_VALUE, OWN_FLAGS };
-static const struct setting own[OWN_FLAGS + 1] = {
-    [FLAG_PLAIN] = { "plain", 'p', NULL, .help = "" }, [FLAG_VALUE] = { "value", 0, "TEXT", .help = "" }
-};
+static const struct setting own[OWN_FLAGS + 1] = { [FLAG_PLAIN] = { "plain", 'p', NULL, .help = "" },
+                                                   [FLAG_VALUE] = { "value", 0, "TEXT", .help = "" } };
 enum { ALL = SETTING_FOR_SERVER | SETTING_FOR_GROUP | SETTING_FOR_CANDIDATE | SETTING_FOR_OBSERVER, WORDS_MAX = OPERANDS_MAX + 26 };
 
 static struct arguments a;
@@ -24,7 +23,7 @@ static char *copies[WORDS_MAX];
 static bool parse(const char *const *words, int *code)
 {
     int argc = 1;
-    copies[0] = (char *)(uintptr_t) "test";
+    copies[0] = (char *)(uintptr_t)"test";
     for (; words[argc - 1]; argc++)
         copies[argc] = (char *)(uintptr_t)words[argc - 1];
     copies[argc] = NULL;

@@ -214,7 +214,7 @@ static inline void assert_seconds(double found, double expected)
 #define resigns() stage_event(S, ELECTION_RESIGN)
 #define holds_back() stage_step(S, &(struct election_event){ .kind = ELECTION_RESIGN, .hold_off_ns = LEASEHOLD_NEVER })
 #define resigns_for(seconds)                                                                                                               \
-    stage_step(S, &(struct election_event){ .kind = ELECTION_RESIGN, .hold_off_ns = (int64_t)((seconds)*1000000000.0) })
+    stage_step(S, &(struct election_event){ .kind = ELECTION_RESIGN, .hold_off_ns = (int64_t)((seconds) * 1000000000.0) })
 #define stands() stage_event(S, ELECTION_CAMPAIGN)
 #define closes() stage_event(S, ELECTION_CLOSE)
 

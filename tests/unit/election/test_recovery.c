@@ -5,7 +5,7 @@
 #define counts_failures(count) assert_int_equal(election_failures(&S->e), count)
 #define write_answers_429(seconds)                                                                                                         \
     stage_step(S, &(struct election_event){                                                                                                \
-                      .kind = ELECTION_WRITE_REFUSED, .failure = ELECTION_FAILURE_REFUSED, .retry_after_ns = (seconds)*SECOND })
+                      .kind = ELECTION_WRITE_REFUSED, .failure = ELECTION_FAILURE_REFUSED, .retry_after_ns = (seconds) * SECOND })
 
 /* A line of a trace is a sentence. */
 // clang-format off

@@ -277,8 +277,8 @@ void client_open(struct client *client, const char *host, uint16_t port, const s
 {
     client->config.host = (char *)(uintptr_t)host;
     client->config.port = port;
-    client->config.path_prefix = (char *)(uintptr_t) "";
-    client->config.source = (char *)(uintptr_t) "the test";
+    client->config.path_prefix = (char *)(uintptr_t)"";
+    client->config.source = (char *)(uintptr_t)"the test";
     snprintf(client->server, sizeof client->server, "http://%s:%u", host, (unsigned)port);
     client->config.server = client->server;
     client_open_config(client, &client->config, options);

@@ -74,12 +74,12 @@ static int open_all(void **state)
     if (!mkdtemp(folder))
         return -1;
     snprintf(command, sizeof command, "%s/plugin", folder);
-    plugin = (struct kube_exec){ .api_version = (char *)(uintptr_t) "client.authentication.k8s.io/v1",
+    plugin = (struct kube_exec){ .api_version = (char *)(uintptr_t)"client.authentication.k8s.io/v1",
                                  .command = command,
                                  .arguments = nothing,
                                  .environment = nothing,
                                  .mode = KUBE_EXEC_NEVER,
-                                 .owner = (char *)(uintptr_t) "user \"dev\"" };
+                                 .owner = (char *)(uintptr_t)"user \"dev\"" };
     memset(&client, 0, sizeof client);
     atomic_store(&wanted, 1);
     server_start(&server, serve_checking);
@@ -182,7 +182,7 @@ static void what_it_may_print_is_said(void **state)
 static void one_that_is_missing_is_named_with_its_hint(void **state)
 {
     (void)state;
-    plugin.install_hint = (char *)(uintptr_t) "get it from\nthe shop";
+    plugin.install_hint = (char *)(uintptr_t)"get it from\nthe shop";
     expect(30 * S, TRANSPORT_NOT_SENT, 0, "/plugin of user \"dev\" does not exist: get it from?the shop");
 }
 

@@ -463,11 +463,11 @@ static void a_server_that_speaks_no_tls_is_told_from_none(void **state)
     server_start(&server, serve_nothing);
     snprintf(url, sizeof url, "https://127.0.0.1:%u", (unsigned)server.port);
     const struct kube_config config = { .server = url,
-                                        .host = (char *)(uintptr_t) "127.0.0.1",
+                                        .host = (char *)(uintptr_t)"127.0.0.1",
                                         .port = server.port,
                                         .tls = true,
-                                        .source = (char *)(uintptr_t) "the test",
-                                        .path_prefix = (char *)(uintptr_t) "" };
+                                        .source = (char *)(uintptr_t)"the test",
+                                        .path_prefix = (char *)(uintptr_t)"" };
     client_open_config(&client, &config, NULL);
     bool told = false;
     for (int64_t limit = 200 * MS; !told && limit < 4 * S; limit *= 2) { /* a busy machine may not come that far */

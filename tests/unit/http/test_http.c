@@ -38,7 +38,7 @@ static void a_get_is_asked_and_answered(void **state)
     struct probe probe = { 0 };
     char request[SERVER_REQUEST_MAX];
     memset(&client, 0, sizeof client);
-    client.config.token = (char *)(uintptr_t) "secret";
+    client.config.token = (char *)(uintptr_t)"secret";
     server_start(&server, serve_plainly);
     client_open(&client, "127.0.0.1", server.port, &options);
     leasehold_time before = clock_now();
@@ -567,7 +567,7 @@ static void a_401_for_a_fixed_token_is_told_at_once(void **state)
     (void)state;
     struct probe probe = { 0 };
     memset(&client, 0, sizeof client);
-    client.config.token = (char *)(uintptr_t) "old";
+    client.config.token = (char *)(uintptr_t)"old";
     server_start(&server, serve_the_new_token_only);
     client_open(&client, "127.0.0.1", server.port, NULL);
     client_get(&client, &probe, "/1", PATIENCE_NS);

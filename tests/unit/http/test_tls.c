@@ -90,8 +90,7 @@ static void a_certificate_of_another_name_is_refused_unless_named(void **state)
     server_copy_last(&backend, request);
     snprintf(host, sizeof host, "\r\nHost: 127.0.0.1:%u\r\n", front.port);
     assert_non_null(strstr(request, host)); /* the name is for the certificate only */
-    expect_by(&front, "localhost", ", certificate-authority: ca.pem, tls-server-name: api.example", "", TRANSPORT_ANSWERED, 200,
-              NULL);
+    expect_by(&front, "localhost", ", certificate-authority: ca.pem, tls-server-name: api.example", "", TRANSPORT_ANSWERED, 200, NULL);
     expect(&front, ", certificate-authority: ca.pem, tls-server-name: wrong.example", "", TRANSPORT_NOT_SENT, 0, "not trusted");
     front_stop(&front);
 }

@@ -42,14 +42,14 @@ static void front_start_with(struct front *front, const char *certificate, const
     assert_int_equal(pipe2(out, O_CLOEXEC), 0);
     char *arguments[] = { (char *)(uintptr_t)PYTHON,
                           (char *)(uintptr_t)TLS_FRONT,
-                          (char *)(uintptr_t) "serve",
-                          (char *)(uintptr_t) "--backend",
+                          (char *)(uintptr_t)"serve",
+                          (char *)(uintptr_t)"--backend",
                           to,
-                          (char *)(uintptr_t) "--certificate",
+                          (char *)(uintptr_t)"--certificate",
                           pem,
-                          (char *)(uintptr_t) "--key",
+                          (char *)(uintptr_t)"--key",
                           key,
-                          (char *)(uintptr_t) "--port",
+                          (char *)(uintptr_t)"--port",
                           port,
                           (char *)(uintptr_t)more[0],
                           (char *)(uintptr_t)more[1],
@@ -127,8 +127,8 @@ void close_config(void)
     config = kube_config_free(config);
 }
 
-void expect_by(const struct front *front, const char *host, const char *cluster, const char *user,
-               enum transport_outcome outcome, int status, const char *words)
+void expect_by(const struct front *front, const char *host, const char *cluster, const char *user, enum transport_outcome outcome,
+               int status, const char *words)
 {
     char server[64];
     struct probe probe = { 0 };
@@ -170,7 +170,7 @@ int tls_world_make(server_fn *serve)
     strcpy(folder, "/tmp/leasehold-tls-XXXXXX");
     if (!mkdtemp(folder))
         return -1;
-    char *arguments[] = { (char *)(uintptr_t)PYTHON, (char *)(uintptr_t)TLS_FRONT, (char *)(uintptr_t) "certificates", folder, NULL };
+    char *arguments[] = { (char *)(uintptr_t)PYTHON, (char *)(uintptr_t)TLS_FRONT, (char *)(uintptr_t)"certificates", folder, NULL };
     pid_t pid = python(arguments, -1, -1);
     if (waitpid(pid, &status, 0) != pid || status != 0)
         return -1;

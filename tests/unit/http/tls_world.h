@@ -45,8 +45,8 @@ void open_config(const char *server, const char *cluster, const char *user);
 void close_config(void);
 
 /* Makes one GET through the front, and compares the result. `words` is a part of the sentence, or NULL for an answer with `status`. */
-void expect_by(const struct front *front, const char *host, const char *cluster, const char *user,
-               enum transport_outcome outcome, int status, const char *words);
+void expect_by(const struct front *front, const char *host, const char *cluster, const char *user, enum transport_outcome outcome,
+               int status, const char *words);
 /* The same with the host 127.0.0.1. */
 void expect(const struct front *front, const char *cluster, const char *user, enum transport_outcome outcome, int status,
             const char *words);

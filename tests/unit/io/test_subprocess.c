@@ -59,8 +59,8 @@ static int close_loop(void **state)
 
 static struct subprocess *start_sh(const char *script, int64_t limit_ns, size_t most, struct told *told)
 {
-    char *arguments[] = { (char *)(uintptr_t) "-c", (char *)(uintptr_t)script, NULL };
-    char *environment[] = { (char *)(uintptr_t) "OWN=a b", (char *)(uintptr_t) "MORE=lost", NULL };
+    char *arguments[] = { (char *)(uintptr_t)"-c", (char *)(uintptr_t)script, NULL };
+    char *environment[] = { (char *)(uintptr_t)"OWN=a b", (char *)(uintptr_t)"MORE=lost", NULL };
     struct subprocess_command command = {
         .command = "sh", .arguments = arguments, .environment = environment, .more = "MORE=told", .output_max = most, .limit_ns = limit_ns
     };

@@ -48,9 +48,9 @@ static void fails(int64_t s)
     kube_credential_failed(&c);
 }
 
-#define STATE(s, what) assert_int_equal(kube_credential_state(&c, BOOT + (s)*S), KUBE_CREDENTIAL_##what)
-#define DUE(s) assert_true(kube_credential_is_due(&c, BOOT + (s)*S))
-#define NOT_DUE(s) assert_false(kube_credential_is_due(&c, BOOT + (s)*S))
+#define STATE(s, what) assert_int_equal(kube_credential_state(&c, BOOT + (s) * S), KUBE_CREDENTIAL_##what)
+#define DUE(s) assert_true(kube_credential_is_due(&c, BOOT + (s) * S))
+#define NOT_DUE(s) assert_false(kube_credential_is_due(&c, BOOT + (s) * S))
 
 static void the_first_request_waits_for_a_run(void **state)
 {

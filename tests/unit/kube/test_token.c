@@ -62,7 +62,7 @@ static void a_file_is_read_each_minute_and_on_refusal(void **state)
 static void a_token_without_a_file_stays(void **state)
 {
     (void)state;
-    struct kube_config config = { .token = (char *)(uintptr_t) "fixed" };
+    struct kube_config config = { .token = (char *)(uintptr_t)"fixed" };
     struct kube_token *token;
     assert_int_equal(kube_token_new(&config, &token), 0);
     assert_string_equal(kube_token_now(token, 1), "fixed");

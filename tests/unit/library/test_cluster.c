@@ -337,9 +337,9 @@ static void take_references_within(struct told *t, leasehold_view *v, bool local
 static void everything_from_within_a_listener(void **state)
 {
     (void)state;
-    static void (*const acts[])(struct told * t, leasehold_view * v, bool local) = { stop_view_within, stop_cluster_within,
-                                                                                     restart_within,   wait_within,
-                                                                                     remove_within,    take_references_within };
+    static void (*const acts[])(struct told *t, leasehold_view *v, bool local) = { stop_view_within, stop_cluster_within,
+                                                                                   restart_within,   wait_within,
+                                                                                   remove_within,    take_references_within };
     struct world *w = world_open();
     for (size_t i = 0; i < sizeof acts / sizeof *acts; i++) {
         leasehold_cluster *c = open_cluster(w, "a");

@@ -226,7 +226,7 @@ static void closes_when_a_handler_stops_the_service(void **state)
 #define BOTH_WAYS(test)                                                                                                                    \
     { #test, test, open_without_thread, free_all, NULL },                                                                                  \
     {                                                                                                                                      \
-#test "_with_thread", test, open_with_thread, free_all, NULL                                                                       \
+        #test "_with_thread", test, open_with_thread, free_all, NULL                                                                       \
     }
 
 int main(void)

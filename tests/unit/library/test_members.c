@@ -24,7 +24,7 @@ static void create(struct world *w, int number)
     assert_int_equal(world_send(w, "POST", PODS_PATH, body), 201);
 }
 
-static void delete (struct world *w, int number)
+static void delete(struct world *w, int number)
 {
     char path[128];
     snprintf(path, sizeof path, PODS_PATH "/p-%03d", number);
@@ -122,7 +122,7 @@ static void threads_read_while_members_come_and_go(void **state)
         create(w, i);
     follow_until(s, r, &known, PODS);
     for (int i = 0; i < PODS; i += 2)
-        delete (w, i);
+        delete(w, i);
     follow_until(s, r, &known, PODS / 2);
     for (int i = 0; i < PODS; i++)
         assert_int_equal(known.there[i], i % 2);

@@ -8,7 +8,7 @@
 
 #include "sim/check.h"
 
-#define SECONDS(s) ((int64_t)((s)*1e9))
+#define SECONDS(s) ((int64_t)((s) * 1e9))
 
 static struct judge judge;
 static uint64_t revision;

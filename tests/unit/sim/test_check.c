@@ -8,7 +8,7 @@
 
 #include "sim/check.h"
 
-#define SECONDS(s) ((int64_t)((s)*1e9))
+#define SECONDS(s) ((int64_t)((s) * 1e9))
 
 enum { A = 0, B = 1 };
 
