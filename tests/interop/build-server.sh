@@ -21,11 +21,11 @@ find_go() {
         [ -x "$go" ] || continue
         have=$("$go" env GOVERSION | sed -nE 's/^go([0-9]+)\.([0-9]+).*/\1 \2/p')
         set -- $have
-        if [ "$#" -eq 2 ] && { [ "$1" -gt 1 ] || [ "$2" -ge 26 ]; }; then
+        if [ "$#" -eq 2 ] && { [ "$1" -gt 1 ] || [ "$2" -ge 27 ]; }; then
             return 0
         fi
     done
-    fail "Go 1.26 or newer is needed to build kube-apiserver, kubectl, etcd and the client-go elector;" \
+    fail "Go 1.27 or newer is needed to build kube-apiserver, kubectl, etcd and the client-go elector;" \
         "found none on PATH or in /usr/local/go/bin"
 }
 
@@ -58,10 +58,9 @@ install() { # PROGRAM
 
 packaged=1.34.3
 oldest=1.30.3 # the first with admission policies; it is packaged, too
-from_source=$(version_of k8s.io/kubernetes kubernetes/v1.37.mod)
-kubectl=$(version_of k8s.io/kubernetes kubernetes/go.mod)
+from_source=$(version_of k8s.io/kubernetes kubernetes/go.mod) # of kubectl, too
 etcd=$(version_of go.etcd.io/etcd/server/v3 etcd/go.mod)
-[ -n "$from_source" ] && [ -n "$kubectl" ] && [ -n "$etcd" ] || fail "no version of kubernetes or etcd in $here/*/*.mod"
+[ -n "$from_source" ] && [ -n "$etcd" ] || fail "no version of kubernetes or etcd in $here/*/*.mod"
 
 # In CI, optimizing the programs takes longer than it saves. They get another folder, so that no benchmark uses them.
 folder_of() { # VERSION
@@ -112,7 +111,7 @@ for program in "$@"; do
     etcd | kube-apiserver)
         [ -x "$out/$program" ] && continue ;;
     kubectl) # the folder's name does not have its version
-        "$out/kubectl" version --client 2>/dev/null | grep -q "v$kubectl\$" && continue ;;
+        "$out/kubectl" version --client 2>/dev/null | grep -q "v$from_source\$" && continue ;;
     kubectl-1.29 | kubectl-1.33) # these and the next have source here that changes
         up_to_date kubectl && continue ;;
     elector | elector-0.29 | groups | typed)
@@ -125,8 +124,8 @@ for program in "$@"; do
     etcd) build etcd etcd go.etcd.io/etcd/server/v3 ;;
     kube-apiserver)
         [ "$server" = "$from_source" ] || fail "kube-apiserver $server was not installed: it needs micromamba and conda-forge; or set KUBERNETES=$from_source"
-        build kube-apiserver kubernetes k8s.io/kubernetes/cmd/kube-apiserver "$(stamp "$server")" -modfile=v1.37.mod ;;
-    kubectl) build kubectl kubernetes k8s.io/kubernetes/cmd/kubectl "$(stamp "$kubectl")" ;;
+        build kube-apiserver kubernetes k8s.io/kubernetes/cmd/kube-apiserver "$(stamp "$server")" ;;
+    kubectl) build kubectl kubernetes k8s.io/kubernetes/cmd/kubectl "$(stamp "$from_source")" ;;
     kubectl-1.29) build kubectl-1.29 kubectl . "$(stamp "$(older_kubectl v1.29.mod)")" -modfile=v1.29.mod ;;
     kubectl-1.33) build kubectl-1.33 kubectl . "$(stamp "$(older_kubectl go.mod)")" ;;
     elector) build elector client-go . ;;

@@ -1,4 +1,4 @@
-"""kubectl 1.29, 1.33 and 1.36 against `leasehold dev`, and 1.36 against kube-apiserver beside it: the same commands, the same words.
+"""kubectl 1.29, 1.33 and 1.37 against `leasehold dev`, and 1.37 against kube-apiserver beside it: the same commands, the same words.
 
 Each step is a command, what it reads, its exit code and what it must print. A step that is marked SAME must print on both servers the
 same, but for versions, uids, times and ages.

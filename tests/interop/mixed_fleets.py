@@ -170,8 +170,8 @@ class Fleet:
 
 def fleets():
     return [
-        Fleet("client-go 0.36 release", client_go("elector", "-release-on-cancel")),
-        Fleet("client-go 0.36", client_go("elector")),
+        Fleet("client-go 0.38 release", client_go("elector", "-release-on-cancel")),
+        Fleet("client-go 0.38", client_go("elector")),
         Fleet("client-go 0.29 release", client_go("elector-0.29", "-release-on-cancel")),
         Fleet("client-go 0.29", client_go("elector-0.29")),
         Fleet("fabric8", fabric8),

@@ -53,7 +53,7 @@ fi
 if [ ! -d "$out/redis" ]; then
     new=$(mktemp -d "$out.XXXXXX")
     trap 'rm -rf "$new"' EXIT
-    micromamba create -y -q -p "$new/conda" -c conda-forge redis-server=7.2 >&2
+    micromamba create -y -q -p "$new/conda" -c conda-forge redis-server=8.8 >&2
     mv -T "$new/conda" "$out/redis"
     rm -r "$new"
 fi

@@ -1,6 +1,6 @@
 module leasehold.dev/tests/interop/client-go
 
-go 1.26.0
+go 1.27
 
 require (
 	golang.org/x/sys v0.40.0

@@ -1,6 +1,6 @@
 module leasehold.dev/tests/interop/kubectl
 
-go 1.26.0
+go 1.27
 
 require (
 	k8s.io/component-base v0.33.13
