@@ -41,8 +41,9 @@ function(background_tests label)
   long_tests(${ARGN})
 endfunction()
 
+find_package(Python3 3.15 COMPONENTS Interpreter REQUIRED)
+
 # No two source files need each other, and modules include only those below.
-find_package(Python3 3.9 COMPONENTS Interpreter REQUIRED)
 add_test(NAME layering COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/layering.py ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
 set_tests_properties(layering PROPERTIES TIMEOUT 600 LABELS check)
 

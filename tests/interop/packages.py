@@ -1,4 +1,6 @@
-"""What tests beside real peers need of packages, of pinned versions: made once for each list of them, outside the repository."""
+"""What tests need of packages, of pinned versions: made once for each list of them, outside the repository.
+
+As a program, it prints the path of a Python that has the packages of a list: `packages.py REQUIREMENTS`."""
 import contextlib
 import fcntl
 import hashlib
@@ -33,7 +35,7 @@ def made_of(*files, words=()):
 
 def python_with(requirements):
     """The interpreter that has what this file lists, which names everything in one version, dependencies too."""
-    with made_of(requirements, words=(sys.version,)) as (place, missing):
+    with made_of(requirements, words=(sys.version, sys.base_prefix)) as (place, missing):
         if missing:
             subprocess.run([sys.executable, "-m", "venv", place], check=True)
             subprocess.run([place / "bin/pip", "install", "--quiet", "--disable-pip-version-check", "--no-deps", "-r", requirements], check=True)
@@ -41,4 +43,6 @@ def python_with(requirements):
 
 
 if __name__ == "__main__":
+    if sys.version_info < (3, 15):  # noqa: UP036
+        sys.exit(f"the tests need Python 3.15, but python3 is {sys.version.split()[0]}: run `make test`, which installs it")
     print(python_with(pathlib.Path(sys.argv[1])))

@@ -4,9 +4,8 @@
 set -eu
 
 apt-get -q update
-apt-get -q install -y --no-install-recommends musl-tools gcc libc6-dev make cmake ninja-build pkg-config python3 binutils dpkg-dev \
-    clang-22 python3-pip
-pip install --quiet --break-system-packages 'cmake>=4.4'
+apt-get -q install -y --no-install-recommends musl-tools clang-22 cmake dpkg-dev
+DEPS=yes scripts/deps.sh demo
 # musl-gcc reads only musl's own headers, and those of the kernel are needed too.
 cpu=$(dpkg-architecture -qDEB_HOST_GNU_CPU)
 ln -s ../linux ../asm-generic "../$cpu-linux-gnu/asm" "/usr/include/$cpu-linux-musl/"

@@ -26,7 +26,6 @@ set_target_properties(slow_getaddrinfo PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PRO
 target_link_libraries(test_http_slow_resolver PRIVATE slow_getaddrinfo)
 
 # Against tests/tls_front.py, which needs Python and the openssl command.
-find_package(Python3 3.9 COMPONENTS Interpreter REQUIRED)
 foreach(name tls certificates slow)
   leasehold_unit_test(http ${name} TIMED DEPENDS Threads::Threads)
   target_sources(test_http_${name} PRIVATE harness.c tls_world.c)
