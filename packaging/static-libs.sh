@@ -2,8 +2,8 @@
 # Builds the static libraries for `make static` from Debian's source packages: OpenSSL, and a libcurl with only HTTP and HTTPS. Prints the
 # folder that contains them. sources.txt pins the source files. The script fails if a file has another checksum. It keeps downloads and
 # libraries in ${XDG_CACHE_HOME:-~/.cache}/leasehold/static. The name of the folder with the libraries is a digest of sources.txt, of this
-# script and of the compiler's flags, so they are built again only if one of these has changed. The file `hardening` in that folder has the
-# options with which the libraries were hardened, for the code that is linked with them.
+# script, of the compiler and of its flags, so they are built again only if one of these has changed. The file `hardening` in that folder has
+# the options with which the libraries were hardened, for the code that is linked with them.
 #
 # Usage: static-libs.sh [SOURCES]    SOURCES: a file to use instead of sources.txt, for tests
 # With DEB_HOST_ARCH=amd64 or arm64 in the environment, it builds for that architecture. STATIC_CFLAGS takes the place of CFLAGS.
@@ -16,7 +16,7 @@ suite=$(sed -n 's/^suite //p' "$pins")
 native=$(dpkg --print-architecture)
 machine=${DEB_HOST_ARCH:-$native}
 [ -z "${STATIC_CFLAGS:-}" ] || export CFLAGS="$STATIC_CFLAGS"
-key=$(printf %s "${CFLAGS:-}" | cat "$pins" "$here/static-libs.sh" - | sha256sum | cut -c1-16)
+key=$(printf %s "$("${CC:-gcc}" --version) ${CFLAGS:-}" | cat "$pins" "$here/static-libs.sh" - | sha256sum | cut -c1-16)
 prefix=$cache/$machine-$key
 log=$cache/build-$machine-$key.log
 

@@ -4,6 +4,8 @@
 # All its libraries come from the Debian suite of sources.txt, because a scanner judges a whole image by one release. static-libs.sh compiles
 # OpenSSL and libcurl. The others are Debian's newest packages, which are only unpacked, in the folder `packages` beside the binary.
 #
+# A release is built on Debian 12, whose only compiler for our code is Clang. So Clang compiles it everywhere, and tests get what users get.
+#
 # Usage: static.sh [amd64|arm64]
 # Without a network, it uses the packages of the last build, unless NEWEST_ONLY is set in the environment.
 set -eu
@@ -64,13 +66,14 @@ else
 fi
 libraries=$(DEB_HOST_ARCH=$machine packaging/static-libs.sh)
 
-# Debian's cross gcc is too old for our code, so Clang compiles it. The headers of that gcc's glibc must not mix with those of the packages.
+# A cross compiler has the headers of another glibc, which must not mix with those of the packages.
 set --
-[ "$machine" = "$native" ] || set -- -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_C_COMPILER=clang-22 -DCMAKE_C_COMPILER_TARGET="$system" \
+[ "$machine" = "$native" ] || set -- -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_C_COMPILER_TARGET="$system" \
     -DCMAKE_C_FLAGS="${CFLAGS:-} -isystem =/usr/include/$multiarch -isystem =/usr/include"
 # Without -B, the compiler prefers its own C library to that of the sysroot. Clang must be told where the start files of gcc are.
 PKG_CONFIG_PATH='' PKG_CONFIG_LIBDIR=$archives/pkgconfig PKG_CONFIG_SYSROOT_DIR=$packages scripts/configure.sh release "$build" \
-    -DLEASEHOLD_TESTS=OFF -DLEASEHOLD_STATIC="$libraries" -DCMAKE_SYSROOT="$packages" -DCMAKE_C_COMPILER_EXTERNAL_TOOLCHAIN=/usr \
+    -DLEASEHOLD_TESTS=OFF -DLEASEHOLD_STATIC="$libraries" -DCMAKE_SYSROOT="$packages" \
+    -DCMAKE_C_COMPILER=clang-22 -DCMAKE_C_COMPILER_EXTERNAL_TOOLCHAIN=/usr \
     -DCMAKE_EXE_LINKER_FLAGS="${LDFLAGS:-} -static-pie -B\"$archives\"" "$@"
 rm -f "$build/leasehold" # the libraries of static-libs.sh may be older than it
 cmake --build "$build" -j "${JOBS:-$(nproc)}" --target leasehold-cli -- --quiet

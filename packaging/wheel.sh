@@ -1,7 +1,7 @@
 #!/bin/sh
 # Builds the Python wheel in build/wheel, and prints its path. The wheel needs nothing but Python and the C library: libcurl and OpenSSL are
 # linked statically into its libleasehold.so, since Debian's libcurl would bring 25 other libraries. auditwheel adds jansson and libyaml, and
-# writes the oldest glibc that will do into the name of the wheel.
+# writes the oldest glibc that will do into the name of the wheel. The compiler is that of static.sh.
 #
 # Usage: wheel.sh
 set -eu
@@ -29,7 +29,7 @@ done
 {
     python3 -m venv "$work/tools" && PATH=$work/tools/bin:$PATH &&
         pip install auditwheel patchelf &&
-        PKG_CONFIG_PATH=$work CFLAGS="${CFLAGS:-} $(cat "$static/hardening")" \
+        CC=clang-22 PKG_CONFIG_PATH=$work CFLAGS="${CFLAGS:-} $(cat "$static/hardening")" \
             pip wheel --no-deps -w "$work" --config-settings "cmake.define.LEASEHOLD_LICENCES=$work/licences" \
             ./bindings/python &&
         auditwheel repair --plat auto -w "$out" "$work"/*.whl
