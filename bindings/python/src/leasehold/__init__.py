@@ -11,6 +11,8 @@
             service.stop_on_signals()
             service.lead("reports", write_reports)
 """
+import sys as _sys
+
 from ._errors import ConfigError, Error, OptionError, StateError, UnsupportedError
 from ._group import Event, EventKind, Group, Term, TermEnded
 from ._members import Member, Roster
@@ -26,6 +28,7 @@ __all__ = [
 __version__: str = ".".join(str(_library.version() >> bits & 0xff) for bits in (16, 8, 0))
 
 for _name in __all__:  # tracebacks and pickles name the classes as programs do
-    if isinstance(globals()[_name], type):
-        globals()[_name].__module__ = __name__
-del _name
+    _public = getattr(_sys.modules[__name__], _name)  # with -X lazy_imports=all, globals() has only placeholders
+    if isinstance(_public, type):
+        _public.__module__ = __name__
+del _name, _public
