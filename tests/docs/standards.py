@@ -21,8 +21,9 @@ def test_a_strict_standard_of_c(program: Program, standard: str, tmp_path: pathl
     must(tmp_path, os.environ.get("CC", "cc"), f"-std={standard}", *STRICT, "main.c")
 
 
-def test_libcxx(tmp_path: pathlib.Path) -> None:
-    compiler = ("clang++-22", "-stdlib=libc++", "-std=c++23", *STRICT)
+@pytest.mark.parametrize("standard", ["c++20", "c++23"])
+def test_libcxx(standard: str, tmp_path: pathlib.Path) -> None:
+    compiler = ("clang++-22", "-stdlib=libc++", f"-std={standard}", *STRICT)
     if subprocess.run([*compiler, "-xc++", "-"], input=b"#include <version>\n", capture_output=True, check=False).returncode:
         pytest.skip("libc++ is not installed")
     (tmp_path / "main.cpp").write_text(Program("docs/cpp.md", "service.run();", "cpp").source() + "\n")
