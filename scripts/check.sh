@@ -53,7 +53,7 @@ python3 tests/layering.py . build/clang || failed=1
 # Only the build without kubeconfig and the static one compile these files.
 clang-22 -std=gnu23 -fsyntax-only -Wall -Werror -D_GNU_SOURCE -Iinclude -Isrc src/kube/no_kubeconfig.c src/inject/no_yaml.c src/cli/static_names.c || failed=1
 
-# A seed of the simulator gives the same history with both compilers. The Makefile has built the one of gcc.
+# A seed of the simulator gives the same history with both compilers. The Makefile has built that of the default compiler.
 for depth in store values service; do
     for compiler in release clang; do
         "build/$compiler/proof/sim/leasehold-sim" --seed 1 --runs 40 --span 60 --depth $depth --hash | grep '^seed' >"build/history-$compiler" || true
