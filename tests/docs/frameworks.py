@@ -65,7 +65,7 @@ def shutdown(scheduler, original=BackgroundScheduler.shutdown):
 BackgroundScheduler.shutdown = shutdown
 """
 IN_POOL = """
-        with concurrent.futures.ProcessPoolExecutor(1, multiprocessing.get_context("forkserver")) as pool:  # the default of Python 3.14
+        with concurrent.futures.ProcessPoolExecutor(1) as pool:
             print("a report with token", pool.submit(int, term.token).result())
 """
 # The work is cancelled during a query. The program prints how many rows the query has written when the server has ended it.
@@ -219,7 +219,7 @@ class ProcessPool(Application):
     group = "reports"
 
     def test_whole_life(self) -> None:
-        self.write("main.py", "import concurrent.futures, multiprocessing\n" + re.sub(r"\n +print.*\n", IN_POOL, recipe(SMALLEST)))
+        self.write("main.py", "import concurrent.futures\n" + re.sub(r"\n +print.*\n", IN_POOL, recipe(SMALLEST)))
         self.whole_life("main.py")
 
 

@@ -5,7 +5,8 @@ set -eu
 
 apt-get -q update
 apt-get -q install -y --no-install-recommends musl-tools clang-22 cmake dpkg-dev
-DEPS=yes scripts/deps.sh demo
+DEPS=yes scripts/deps.sh build
+DEPS=yes scripts/deps.sh python
 # musl-gcc reads only musl's own headers, and those of the kernel are needed too.
 cpu=$(dpkg-architecture -qDEB_HOST_GNU_CPU)
 ln -s ../linux ../asm-generic "../$cpu-linux-gnu/asm" "/usr/include/$cpu-linux-musl/"

@@ -2,6 +2,7 @@
 # image.sh FOLDER: builds `kernel` and `root.cpio`, a minimal system with systemd and Python. It has the Debian release of this machine, so
 # that programs that were built here run there. The guest keeps all files in memory, and needs neither a disk nor kernel modules.
 set -eu
+python=$(cat "$(dirname "$0")/../../.python-version")
 mkdir -p "$1"
 cd "$1"
 rm -rf --one-file-system root root.cpio ./*.deb
@@ -14,7 +15,9 @@ source=$(apt-get indextargets --format 'deb $(REPO_URI) $(CODENAME) main' "Coden
 apt-get -qq -o APT::Sandbox::User=root download "$(apt-cache depends linux-image-amd64 | sed -n 's/^ *Depends: linux-image/linux-image/p')"
 dpkg-deb --fsys-tarfile ./*.deb | tar -xO --wildcards './boot/vmlinuz-*' >kernel
 
-mmdebstrap --quiet --variant=essential --include=systemd,python3,libcurl4,libjansson4,libyaml-0-2,libevent-core-2.1-7 "$release" root "$source"
+mmdebstrap --quiet --variant=essential --include=systemd,libcurl4,libjansson4,libyaml-0-2,libevent-core-2.1-7 "$release" root "$source"
+micromamba create -y -q --always-copy -p "$PWD/root/opt/python" -c conda-forge "python=$python"
+ln -s /opt/python/bin/python3 root/usr/bin/python3
 rm -rf root/usr/share/doc root/usr/share/locale root/usr/share/man root/etc/apt
 # Units with mounts of their own need a root that is not the kernel's initial one.
 cat >root/init <<'END'
