@@ -15,5 +15,5 @@
 //		return writeReports(ctx, term.Token) // returns soon after ctx is done
 //	})
 //
-// Package leaseholdtest has an API server in memory for the tests of your program.
+// Package leaseholdtest has an API server in memory for the tests of your program. It also works in testing/synctest.
 package leasehold

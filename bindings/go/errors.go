@@ -31,6 +31,10 @@ var (
 	ErrUnsupported = failure(C.LEASEHOLD_ERR_UNSUPPORTED, nil) // this build or this system does not support it
 )
 
+// errBubble takes the place of a hang: a bubble is never idle while a service waits for the library.
+var errBubble error = &Error{C.LEASEHOLD_ERR_STATE,
+	"testing/synctest needs a service and a test double in the same bubble: call leaseholdtest.NewServer inside of synctest.Test, and open the service on that server"}
+
 // Error is an error of the library.
 type Error struct {
 	Code     int    // LEASEHOLD_ERR_*, see leasehold/errors.h

@@ -62,7 +62,7 @@ func (t Term) TimeLeft() time.Duration {
 	if t.Group == nil {
 		return 0
 	}
-	for poll := 0; poll < stopEventPolls; poll++ {
+	for range stopEventPolls {
 		if left, known := t.Group.timeLeft(t.Number); known {
 			return left
 		}
@@ -72,6 +72,7 @@ func (t Term) TimeLeft() time.Duration {
 }
 
 func (g *Group) timeLeft(number uint64) (left time.Duration, known bool) {
+	g.service.bubble.Sync()
 	g.service.mutex.RLock()
 	defer g.service.mutex.RUnlock()
 	var endNs uint64
@@ -127,6 +128,8 @@ func (s *Service) Group(name string) *Group {
 }
 
 func (s *Service) openGroup(name string, role C.int, events chan Event) (*Group, error) {
+	s.bubble.Sync()
+	defer s.bubble.Sync()
 	var overrides *C.leasehold_options
 	if events != nil {
 		// The lock must not be released before the work has ended, whatever the environment says.
@@ -174,6 +177,7 @@ func (g *Group) Term() (Term, bool) {
 	if g == nil {
 		return Term{}, false
 	}
+	g.service.bubble.Sync()
 	g.service.mutex.RLock()
 	defer g.service.mutex.RUnlock()
 	term := C.struct_leasehold_term{size: C.sizeof_struct_leasehold_term}
@@ -184,6 +188,7 @@ func (g *Group) Term() (Term, bool) {
 }
 
 func (g *Group) isLeading() bool {
+	g.service.bubble.Sync()
 	g.service.mutex.RLock()
 	defer g.service.mutex.RUnlock()
 	return bool(C.leasehold_group_is_leading(g.handle))
@@ -194,6 +199,7 @@ func (g *Group) Leader() string {
 	if g == nil {
 		return ""
 	}
+	g.service.bubble.Sync()
 	g.service.mutex.RLock()
 	defer g.service.mutex.RUnlock()
 	var identity [256]C.char
@@ -235,6 +241,8 @@ func (g *Group) call(function func() C.int) error {
 	if g == nil {
 		return ErrClosed
 	}
+	g.service.bubble.Sync()
+	defer g.service.bubble.Sync()
 	g.service.mutex.RLock()
 	defer g.service.mutex.RUnlock()
 	if g.handle == nil {

@@ -5,6 +5,8 @@ package leasehold
 import (
 	"context"
 	"time"
+
+	"leasehold.dev/leasehold/internal/double"
 )
 
 // Lead campaigns for a group, and calls work in each term of this process, until ctx is done or the service is stopped. Then it returns nil. If work
@@ -25,6 +27,9 @@ import (
 // database/sql. But a select can choose another channel than Done then. Call ctx.Err after it, or use Term.Wait.
 // A context that you have derived from it before the freeze, such as that of an errgroup, does not read the clock. Call Term.Valid before each step there.
 func (s *Service) Lead(ctx context.Context, group string, work func(ctx context.Context, term Term) error) error {
+	if double.InBubble() != (s.bubble != nil) { // the channel for the events cannot cross the border of a bubble
+		return errBubble
+	}
 	g, err := s.openGroup(group, candidate, make(chan Event))
 	if err != nil {
 		return err

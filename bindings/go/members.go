@@ -25,6 +25,8 @@ type Roster struct {
 // Roster follows the Pods that the options "selector" and "namespace" choose; nil: those of the service. The event MembersChanged reports each
 // change.
 func (s *Service) Roster(options map[string]string) (*Roster, error) {
+	s.bubble.Sync()
+	defer s.bubble.Sync()
 	var overrides *C.leasehold_options
 	if len(options) > 0 {
 		overrides = C.leasehold_options_new()
@@ -55,6 +57,7 @@ func (s *Service) Roster(options map[string]string) (*Roster, error) {
 
 // Members returns the members that are known now, sorted by name. It returns false if the server has not answered yet.
 func (r *Roster) Members() ([]Member, bool) {
+	r.service.bubble.Sync()
 	r.service.mutex.RLock()
 	defer r.service.mutex.RUnlock()
 	var members *C.leasehold_members

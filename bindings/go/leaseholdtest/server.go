@@ -16,6 +16,14 @@
 // The goroutines of your program still run by themselves, so wait for what they do: for the context of the work, or for the end of Lead. That takes no
 // more than a moment. Term.Valid changes at once. If a service cannot release its locks because the server does not answer, the clock moves by itself
 // until the service has closed.
+//
+// # In testing/synctest
+//
+// Call NewServer inside of synctest.Test. The clock of the server then follows that of the bubble: while the test or its work sleeps, leases are renewed
+// or expire. synctest.Wait returns when the services have passed on all their events. An event that only the clock causes can be up to 100 ms late, but
+// Term.Valid and Term.TimeLeft are exact.
+//
+// The server has a ticker. So a test that waits for ever runs until its timeout, and synctest reports no deadlock.
 package leaseholdtest
 
 /*
@@ -30,12 +38,16 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 	"unsafe"
 
 	"leasehold.dev/leasehold"
 	"leasehold.dev/leasehold/internal/double"
 )
+
+// In a bubble, the server looks at the clock this often. The library does not say when its next timer is due.
+const bubbleStep = 100 * time.Millisecond
 
 // Server is an API server with its own clock. If a call is impossible, for example because a name is invalid, the test fails.
 type Server struct {
@@ -68,7 +80,35 @@ func NewServer(t testing.TB) *Server {
 		defer s.mutex.Unlock()
 		s.handle = C.leasehold_service_unref(s.handle)
 	})
+	if double.InBubble() {
+		s.followBubble()
+	}
 	return s
+}
+
+// followBubble lets the clock of the server follow that of testing/synctest, until the test ends.
+func (s *Server) followBubble() {
+	s.double.Bubble = double.NewBubble(func(d time.Duration) {
+		s.mutex.RLock()
+		defer s.mutex.RUnlock()
+		C.leasehold_testing_advance(s.handle, C.uint64_t(d)) // an error after the end of the test
+	})
+
+	ended := make(chan struct{}) // not t.Context(): it ends before the services close, which can take time
+	go func() {
+		for steps := time.Tick(bubbleStep); ; {
+			select {
+			case <-steps:
+				s.double.Bubble.Sync()
+			case <-ended:
+				return
+			}
+		}
+	}()
+	s.t.Cleanup(func() {
+		synctest.Wait() // a program that t.Context() has just stopped needs the server to close its service
+		close(ended)
+	})
 }
 
 // Config returns config for leasehold.Open, so that the service uses this server. Close the service before the test ends.
@@ -91,6 +131,8 @@ func (s *Server) Open(config leasehold.Config) *leasehold.Service {
 // must calls f, unless the test has ended. An error fails the test.
 func (s *Server) must(what string, f func() C.int) {
 	s.t.Helper()
+	s.double.Bubble.Sync()
+	defer s.double.Bubble.Sync()
 	s.mutex.RLock()
 	defer s.mutex.RUnlock()
 	if s.handle == nil {
@@ -111,12 +153,20 @@ func (s *Server) withGroup(what string, g *leasehold.Group, f func(*C.leasehold_
 }
 
 // Advance moves the clock forward. All services renew their leases at the right times, or lose them.
+//
+// In testing/synctest, it sleeps for d, so the timers of your program fire, too.
 func (s *Server) Advance(d time.Duration) {
 	s.t.Helper()
+	if s.double.Bubble != nil {
+		time.Sleep(d)
+		s.double.Bubble.Sync()
+		return
+	}
 	s.must("Advance", func() C.int { return C.leasehold_testing_advance(s.handle, C.uint64_t(d)) })
 }
 
 // Freeze moves the clock forward while all services sleep, as if this process was stopped or the machine was suspended.
+// It does not move the clock of testing/synctest.
 func (s *Server) Freeze(d time.Duration) {
 	s.t.Helper()
 	s.must("Freeze", func() C.int { return C.leasehold_testing_freeze(s.handle, C.uint64_t(d)) })
@@ -144,7 +194,7 @@ func (s *Server) Refuse(status int) {
 }
 
 // MakeLeader makes this process the leader of a group. If another one holds the lock, it is released first. The clock moves as far as the election
-// needs.
+// needs. That of testing/synctest does not move.
 func (s *Server) MakeLeader(g *leasehold.Group) {
 	s.t.Helper()
 	s.withGroup("MakeLeader", g, func(g *C.leasehold_group) C.int { return C.leasehold_testing_make_leader(g) })

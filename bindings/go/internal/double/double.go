@@ -17,4 +17,6 @@ type Server struct {
 	Share func(options unsafe.Pointer)
 	// Advance moves the clock forward by a second, if requests can be without an answer.
 	Advance func()
+	// Bubble is nil unless the server was started in a bubble of testing/synctest.
+	Bubble *Bubble
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	. "leasehold.dev/leasehold"
@@ -334,4 +335,18 @@ func TestBadInput(t *testing.T) {
 	}
 	assertError(-5, "good", service.Lead(context.Background(), "good", nil))
 	assertError(-2, "-1s", group.Resign(-time.Second))
+}
+
+// The bubble would never be idle, since the service waits for the library.
+func TestOpenFailsInABubble(t *testing.T) {
+	d := startDev(t)
+	synctest.Test(t, func(t *testing.T) {
+		service, err := Open(Config{Options: d.options})
+		if err == nil {
+			service.Close()
+		}
+		if !errors.Is(err, ErrState) || !strings.Contains(err.Error(), "testing/synctest") {
+			t.Error(err)
+		}
+	})
 }
