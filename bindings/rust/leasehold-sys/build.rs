@@ -20,10 +20,10 @@ const NEEDED: [(&str, &str, &str); 3] = [
 
 fn main() {
     for variable in ["LEASEHOLD_NO_BUNDLED", "OBJCOPY", "DOCS_RS"] {
-        println!("cargo:rerun-if-env-changed={variable}");
+        println!("cargo::rerun-if-env-changed={variable}");
     }
     for path in ["build.rs", "c", "vendor"] {
-        println!("cargo:rerun-if-changed={path}");
+        println!("cargo::rerun-if-changed={path}");
     }
     if env::var_os("DOCS_RS").is_some() {
         return; // only the documentation is built, and nothing is linked
@@ -51,9 +51,12 @@ fn has(feature: &str) -> bool {
     env::var_os(format!("CARGO_FEATURE_{feature}")).is_some()
 }
 
+/// Cargo fails the build for these lines. After another exit status than 0, it would bury them under all other output of this script.
 fn fail(sentence: &str) -> ! {
-    eprintln!("leasehold-sys: {sentence}");
-    exit(1)
+    for line in sentence.lines().filter(|line| !line.is_empty()) {
+        println!("cargo::error={line}");
+    }
+    exit(0)
 }
 
 /// Before 1.0, each minor version may change what the functions take.
@@ -65,9 +68,7 @@ fn compile() {
     let package = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").unwrap());
     let root = package.join("c");
     let mut build = cc::Build::new();
-    if !build.is_flag_supported("-std=gnu23").unwrap_or(true) {
-        fail("the C library is written in C23, which this C compiler lacks: set CC to GCC 16 or Clang 22");
-    }
+    check_compiler(&build);
     build.std("gnu23").flag("-fvisibility=hidden").flag("-fno-strict-aliasing").warnings(false);
     let mut objects = Vec::new();
     if has("VENDORED") {
@@ -106,7 +107,23 @@ fn compile() {
             pkg_config::Config::new().atleast_version(version).probe(name).expect("found before");
         }
     }
-    println!("cargo:include={}", root.join("include").display());
+    println!("cargo::metadata=include={}", root.join("include").display());
+}
+
+/// Requires the versions that CMakeLists.txt does. Some older compilers accept -std=gnu23, but have only a part of C23.
+fn check_compiler(build: &cc::Build) {
+    let probe = PathBuf::from(env::var_os("OUT_DIR").unwrap()).join("compiler.c");
+    std::fs::write(&probe, "#if __GNUC__ < 16 && __clang_major__ < 22\n#error\n#endif\n").unwrap();
+    let compiler = build.get_compiler();
+    let name = compiler.path().display();
+    match compiler.to_command().arg("-E").arg(probe).output() {
+        Ok(output) if output.status.success() => (),
+        Ok(output) if String::from_utf8_lossy(&output.stderr).contains("compiler.c") => {
+            fail(&format!("the C library needs GCC 16 or Clang 22, but {name} is older: set CC to one of them"))
+        }
+        Ok(output) => fail(&format!("{name} fails: check CC and CFLAGS\n{}", String::from_utf8_lossy(&output.stderr))),
+        Err(error) => fail(&format!("cannot run {name}: {error}; install GCC 16 or Clang 22, or set CC")),
+    }
 }
 
 /// Jansson and libyaml.
