@@ -1,7 +1,7 @@
 /* The structure of the API's objects. For each field the table has its name and type, its number in protobuf, how a list is merged, and
  * whether managers can own it. Decoding, patches, server-side apply, the two forms of an Event, and protobuf all use this table.
  *
- * Pure. Source: generated.proto and the tags patchMergeKey and listMapKey of k8s.io/api and k8s.io/apimachinery 0.36. */
+ * Pure. Source: generated.proto and the tags patchMergeKey and listMapKey of k8s.io/api and k8s.io/apimachinery 0.38. */
 #ifndef LEASEHOLD_WIRE_SCHEMA_H
 #define LEASEHOLD_WIRE_SCHEMA_H
 
