@@ -1,5 +1,5 @@
 #!/bin/sh
-# Collects released Camel with all it needs and compiles the control of camel-control/. Needs Java 25 (JDK) and Maven; the network
+# Collects released Camel with all it needs and compiles the control of camel-control/. Needs JDK 25 and Maven 3.10; the network
 # only the first time for each version. Prints the class path on stdout, progress on stderr; the cache is the one of build-server.sh.
 # What is there was made from the same source, byte for byte: in a fresh clone every file is newer than the cache.
 set -eu
@@ -19,9 +19,8 @@ if command -v flock >/dev/null; then
     flock 9
 fi
 
-javac -version 2>&1 | grep -qE 'javac (2[5-9]|[3-9][0-9])' || fail "a JDK of version 25 or newer is needed; found: $(javac -version 2>&1 | head -n 1)"
+"$here/check-java.sh"
 if [ ! -d "$out/lib" ] || ! cmp -s "$source/pom.xml" "$out/pom.xml"; then
-    command -v mvn >/dev/null || fail "Maven is needed to collect Camel $version"
     echo "build-camel: collecting Camel $version ..." >&2
     rm -rf "$out/.lib"
     mvn -q -B -f "$source/pom.xml" dependency:copy-dependencies -DincludeScope=runtime "-DoutputDirectory=$out/.lib" >&2 ||

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Builds examples/camel with the routes of camel-shop/, plain, under Spring Boot and under Quarkus, and starts it.
 
-The tests, the node and the benchmark use it. As a program, it only builds. That needs a JDK and Maven, and the network for the first time.
+The tests, the node and the benchmark use it. As a program, it only builds. That needs JDK 25 and Maven 3.10, and the network for the first time.
 """
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ import pathlib
 import re
 import shutil
 import subprocess
+import sys
 import time
 import urllib.request
 from collections.abc import Iterable
@@ -33,7 +34,16 @@ OLDER_CAMEL = "4.4.0"
 PATIENCE_S = 240  # on a busy machine, a JVM can load for a minute
 
 
+@functools.cache
+def require_java() -> None:
+    """Exits with one sentence if the JDK or Maven is missing or too old."""
+    check = subprocess.run([HERE / "check-java.sh"], stderr=subprocess.PIPE, text=True, check=False)
+    if check.returncode:
+        sys.exit(check.stderr.strip())
+
+
 def maven(folder: pathlib.Path, *words: str) -> None:
+    require_java()
     options = " ".join([*QUICK_START, os.environ.get("MAVEN_OPTS", "")])
     subprocess.run(["mvn", "-q", "-B", *words], cwd=folder, env={**os.environ, "MAVEN_OPTS": options}, check=True)
 
@@ -43,12 +53,13 @@ def libraries(pom: pathlib.Path, *properties: str) -> str:
     with made_of(pom, words=properties) as (place, missing):
         if missing:
             shutil.copy(pom, place)
-            maven(place, "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies", "-DoutputDirectory=lib", *properties)
+            maven(place, "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies", "-DoutputDirectory=lib", *properties)
     return f"{place}/lib/*"
 
 
 def compiled(class_path: str, *sources: pathlib.Path) -> str:
     """The class path, with the classes of these sources before it."""
+    require_java()
     with made_of(*sources, words=(class_path,)) as (place, missing):
         if missing:
             subprocess.run([*JAVAC, "-cp", class_path, "-d", place, *sources], check=True)
@@ -58,6 +69,7 @@ def compiled(class_path: str, *sources: pathlib.Path) -> str:
 @functools.cache
 def built() -> pathlib.Path:
     """The folder with shop.jar and lib/. Spring Boot's jars are in spring/."""
+    require_java()
     sources = sorted(path for path in (EXAMPLE / "src").rglob("*") if path.is_file())
     with made_of(*sorted(ADDITIONS.iterdir()), EXAMPLE / "pom.xml", *sources) as (place, missing):
         target = place / "target"

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Builds the projects of two readers of docs/spring.md: Java with Maven and Spring Security, and Kotlin with Gradle.
 
-Both have the job and the page of spring-pods/. As a program, it builds those that the node needs. That needs a JDK, Maven and micromamba, and
-the network for the first time.
+Both have the job and the page of spring-pods/. As a program, it builds those that the node needs. That needs JDK 25, Maven 3.10 and
+micromamba, and the network for the first time.
 """
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ import pathlib
 import re
 import subprocess
 
-from interop.camel_shop import QUICK_START, maven
+from interop.camel_shop import QUICK_START, maven, require_java
 from interop.packages import made_of
 from interop.realserver import HERE, REPOSITORY
 from interop.spring_shop import CLASS, EXAMPLE, SOURCES
@@ -42,6 +42,7 @@ def write(folder: pathlib.Path, files: Files) -> None:
 
 
 def gradle(folder: pathlib.Path, *words: str) -> None:
+    require_java()
     with made_of(KOTLIN / "settings.gradle", words=(GRADLE,)) as (tools, missing):
         if missing:
             subprocess.run(["micromamba", "create", "-y", "-q", "--no-deps", "-p", tools / "conda", "-c", "conda-forge", GRADLE], check=True)

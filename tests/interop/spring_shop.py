@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Builds examples/spring for both major versions of Spring Boot: as it is, with the jobs of spring-jobs/, and beside Camel.
 
-As a program, it only builds. That needs a JDK and Maven, and the network for the first time.
+As a program, it only builds. That needs JDK 25 and Maven 3.10, and the network for the first time.
 """
 from __future__ import annotations
 
