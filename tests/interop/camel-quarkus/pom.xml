@@ -7,8 +7,10 @@
   <artifactId>camel-quarkus</artifactId>
   <version>1</version>
   <properties>
-    <quarkus.version>3.27.0</quarkus.version>
-    <maven.compiler.release>17</maven.compiler.release>
+    <!-- The first two numbers of these versions must be equal. -->
+    <camel-quarkus.version>3.27.0</camel-quarkus.version>
+    <quarkus.version>3.27.2</quarkus.version>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
   <dependencyManagement>
@@ -23,7 +25,7 @@
       <dependency>
         <groupId>org.apache.camel.quarkus</groupId>
         <artifactId>camel-quarkus-bom</artifactId>
-        <version>${quarkus.version}</version>
+        <version>${camel-quarkus.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -47,19 +49,19 @@
     <plugins>
       <plugin>
         <artifactId>maven-resources-plugin</artifactId>
-        <version>3.3.1</version>
+        <version>3.5.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.13.0</version>
+        <version>3.16.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.5.2</version>
+        <version>3.7.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
-        <version>3.4.2</version>
+        <version>3.5.1</version>
       </plugin>
       <plugin>
         <groupId>io.quarkus</groupId>
