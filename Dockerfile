@@ -17,7 +17,7 @@ FROM scratch AS image
 COPY --from=build /src/build/static/image /
 LABEL org.opencontainers.image.title="Leasehold" \
       org.opencontainers.image.description="Leader election and cluster membership for Kubernetes" \
-      org.opencontainers.image.version="0.1.15" \
+      org.opencontainers.image.version="0.1.16" \
       org.opencontainers.image.licenses="(Apache-2.0 OR MIT) AND Apache-2.0 AND curl AND LGPL-2.1-or-later AND MIT AND BSD-3-Clause"
 USER 65532:65532
 ENTRYPOINT ["/leasehold"]

@@ -3,7 +3,7 @@
 # credentials: kubectl logs in, and serves the container as a proxy on 127.0.0.1. This script must work with bash 3.2 and BSD tools.
 set -ef
 
-image=REGISTRY/leasehold:0.1.15
+image=REGISTRY/leasehold:0.1.16
 newline='
 '
 docker_options='' # one in each line

@@ -8,7 +8,7 @@ spec:
     spec:
       initContainers:
       - name: leasehold-install
-        image: REGISTRY/leasehold:0.1.15
+        image: REGISTRY/leasehold:0.1.16
         command: [/leasehold]
         args: [install, /opt/leasehold/leasehold]
         securityContext: &restricted

@@ -3,7 +3,7 @@
 apiVersion: v1
 type: postrenderer/v1
 name: leasehold
-version: 0.1.15
+version: 0.1.16
 runtime: subprocess
 runtimeConfig:
   platformCommand:

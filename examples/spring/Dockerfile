@@ -1,5 +1,5 @@
-# mvn package && docker build --build-arg LEASEHOLD=YOUR-REGISTRY/leasehold:0.1.15 -t shop:1.1 .
-ARG LEASEHOLD=leasehold:0.1.15
+# mvn package && docker build --build-arg LEASEHOLD=YOUR-REGISTRY/leasehold:0.1.16 -t shop:1.1 .
+ARG LEASEHOLD=leasehold:0.1.16
 FROM $LEASEHOLD AS leasehold
 
 FROM eclipse-temurin:25-jre
