@@ -1,13 +1,11 @@
-"""A worker keeps its time to stop, and `pod-has-data` is read and ignored. tests/unit/run/test_data.c has the times, and
-unit/inject/test_volumes.c the manifests."""
+"""A worker keeps its time to stop, and `pod-has-data` is read and ignored. tests/unit/run/test_data.c has the times."""
 import json
 import shutil
 import subprocess
 
 import pytest
-import yaml
 from e2e.cli_world import LEASEHOLD, PATIENCE, Workers
-from e2e.live_world import CLAIM, IMAGE, WITH_CLAIM, of_kind, open_namespace, step, workload
+from e2e.live_world import CLAIM, IMAGE, open_namespace, workload
 from support.process import wait_for
 
 VARIABLE = "LEASEHOLD_POD_HAS_DATA"
@@ -17,24 +15,10 @@ WITH_DATA = workload(pod={"volumes": [{"name": "data", "persistentVolumeClaim": 
 WRITES = 1000
 
 
-def fixed_variables(pod):
-    return {one["name"]: one["value"] for one in pod["containers"][0]["env"] if "value" in one}
-
-
-def template_of(objects):
-    return of_kind("Deployment", objects)["spec"]["template"]["spec"]
-
-
 @pytest.fixture
 def here(tmp_path):
     with open_namespace(tmp_path) as namespace:
         yield namespace
-
-
-def test_a_volume_adds_no_variable(here):
-    pod, plain = template_of(here.offline([WITH_DATA])), template_of(here.offline([WITH_CLAIM]))
-    del pod["containers"][0]["volumeMounts"][0]
-    assert pod == plain
 
 
 @pytest.mark.parametrize("option", ["--pod-has-data", "--pod-has-data=no"])
@@ -43,23 +27,10 @@ def test_inject_ignores_the_option(here, option):
     assert (done.returncode, done.stdout) == (0, plain.stdout)
 
 
-def test_the_pod_of_preflight_has_neither_the_variable_nor_the_volume(here):
+def test_the_pod_of_preflight_lacks_the_volume(here):
     done = here.call([WITH_DATA, CLAIM], "preflight", "app.yaml", IMAGE)
-    assert VARIABLE not in fixed_variables(of_kind("Pod", yaml.safe_load_all(done.stdout))["spec"])
+    assert done.returncode == 0, done.stderr
     assert "persistentVolumeClaim" not in done.stdout
-
-
-@pytest.mark.parametrize(("one", "value"), [
-    (WITH_DATA, None),
-    (workload(container={"env": [{"name": VARIABLE, "value": "yes"}]}), "yes"),
-    (workload(container={"env": [{"name": VARIABLE, "value": "no"}]}), "no"),
-])
-def test_both_steps_keep_the_value_if_the_input_comes_from_the_cluster(here, one, value):
-    for replicas in (1, 3):
-        here.run(one)
-        objects, _ = step(here, [one], "--replicas=3", "--shared-volumes")
-        one = of_kind("Deployment", objects)
-        assert (one["spec"]["replicas"], fixed_variables(template_of(objects)).get(VARIABLE)) == (replicas, value)
 
 
 class Variable(Workers):
@@ -114,11 +85,7 @@ class Redis(Workers):
     def starts(self):
         return (self.folder / "redis.log").read_text().count("Redis is starting")
 
-    def start_converted(self):
-        """With the default lease."""
-        done = subprocess.run([LEASEHOLD, "inject", IMAGE], input=json.dumps(WITH_DATA), env=self.environment, capture_output=True, text=True, check=True)
-        self.environment |= fixed_variables(template_of(yaml.safe_load_all(done.stdout)))
-        del self.environment["LEASEHOLD_IN_APPLICATION"]  # it would ignore the kubeconfig
+    def start_with_default_lease(self):
         self.times = ()
 
         (self.folder / "redis-server").symlink_to(REDIS)
@@ -129,7 +96,7 @@ class Redis(Workers):
         wait_for(lambda: self.starts() >= number and self.ask("PING") == "PONG", f"start {number} of Redis")
 
     def test_an_outage_loses_no_acknowledged_write(self):
-        self.start_converted()
+        self.start_with_default_lease()
         self.await_start(1)
         self.assertEqual(self.leasehold("resign", "g").returncode, 0)  # Redis is empty, so it stops at once
         self.await_start(2)

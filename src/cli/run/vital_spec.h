@@ -15,7 +15,7 @@ enum vital_kind { VITAL_STARTUP = 0, VITAL_LIVENESS, VITAL_READINESS, VITALS };
 enum vital_action { VITAL_NONE = 0, VITAL_HTTP, VITAL_TCP, VITAL_EXEC };
 enum { VITAL_HOST_MAX = 253 };
 
-/* A preStop hook is read like a probe. It is no option, since `inject` must be able to pass it to an image that does not know it. */
+/* A preStop hook is read like a probe. It has no option: the manual shows this variable, and manifests have it. */
 #define PRE_STOP_VARIABLE "LEASEHOLD_PRE_STOP"
 
 extern const char *const vital_spec_names[VITALS];

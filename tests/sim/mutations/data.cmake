@@ -1,4 +1,4 @@
-# Each worker keeps its whole time to stop, and what 0.1.14 has stored about that time does no harm.
+# Each worker keeps its whole time to stop, and stored data about that time does no harm.
 foreach(name learns_a_quick_stop option_rejected)
   trace_mutation(data_${name} run data)
 endforeach()

@@ -117,7 +117,7 @@ static void a_save_ends_after_a_rollout(void **state)
     EXPECT(stops_in_outage(b, SAVE_MS));
 }
 
-/* In a rolling upgrade, a leader of 0.1.14 leaves such a note. */
+/* A stored note can have "stopMs", see wire/revisions.h. */
 static void a_stored_time_to_stop_is_ignored(void **state)
 {
     lead(a, "a", *state);

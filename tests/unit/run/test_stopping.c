@@ -452,7 +452,7 @@ static void replace_note(void)
     put_note(STOPPING_NOTE, foreign_note);
 }
 
-/* A leader of 0.1.14 writes no note, and keeps that of an earlier term. */
+/* In a large ConfigMap, a leader writes no note, and keeps that of an earlier term. */
 static void only_a_note_of_this_term_prolongs_the_wait(void **state)
 {
     static const char *const notes[] = { NULL, "{\"token\":\"1\",\"since\":\"2026-01-01T00:00:00Z\"}", "{", "[]" };

@@ -48,7 +48,7 @@ static void a_list_of_electors_can_be_short(void **state)
     assert_true(
         can_be_short(lease_with(UPDATE("elector", "\"f:spec\":{\"f:holderIdentity\":{}}") "," UPDATE("leasehold", TERM "," SHORT))));
     assert_true(can_be_short(lease_with(OURS "," UPDATE("other", METADATA("\"f:annotations\":{\"f:leasehold.dev/tries\":{}}")))));
-    assert_true(can_be_short(lease_with(UPDATE("leasehold", METADATA("\"f:annotations\":{\"f:leasehold.dev/home\":{}}") "," SPEC))));
+    assert_true(can_be_short(lease_with(UPDATE("leasehold", METADATA("\"f:annotations\":{\"f:leasehold.dev/stop\":{}}") "," SPEC))));
     assert_true(can_be_short(lease_with(UPDATE("leasehold", METADATA("\"f:annotations\":{\"f:leasehold.dev/named\":{}}") "," SPEC))));
 }
 
