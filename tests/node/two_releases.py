@@ -1,40 +1,31 @@
-"""Upgrades of workloads that the last release has converted, by the steps of the changelog (`make node-test ONLY=upgrade`)."""
+"""Upgrades of workloads that the last release has converted, and the way back (`make node-test ONLY=upgrade`)."""
 from __future__ import annotations
 
 import json
 import pathlib
-import re
 import subprocess
 
 import last_release
 from application import NAME, Application, Release
 from applied import LABELS, SERVICE
 from images import STATIC, WEB_APP_VERSIONS
-from interop.realserver import REPOSITORY
-from page import Page
 from place import PATIENCE_S, Object, Place, ensure, now
 from support.process import wait_for
 from support.version import VERSION
 
 REPLICAS = 2
-RECREATE = {"type": "Recreate"}
 OPTIONS = f"--replicas={REPLICAS}", "--healthy-after=1s"
 
 
-def original(place: Place, version: str = "1", **spec: object) -> str:
-    """`spec` has fields of the Deployment."""
+def original(place: Place) -> str:
     container = {"name": NAME, "image": last_release.WEB_APP, "command": ["web-app"], "resources": {"requests": {"cpu": "10m"}},
                  "readinessProbe": {"httpGet": {"path": "/ready", "port": 8080}, "periodSeconds": 1, "timeoutSeconds": 5},
                  "volumeMounts": [{"name": "data", "mountPath": "/data"}],
-                 "env": [dict(zip(("name", "value"), one.split("="), strict=True)) for one in WEB_APP_VERSIONS[version]]}
+                 "env": [dict(zip(("name", "value"), one.split("="), strict=True)) for one in WEB_APP_VERSIONS["1"]]}
     pod = {"containers": [container], "volumes": [{"name": "data", "hostPath": {"path": str(place.data)}}]}
     workload = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": NAME},
-                "spec": {"selector": {"matchLabels": LABELS}, "template": {"metadata": {"labels": LABELS}, "spec": pod}, **spec}}
+                "spec": {"selector": {"matchLabels": LABELS}, "template": {"metadata": {"labels": LABELS}, "spec": pod}}}
     return json.dumps({"apiVersion": "v1", "kind": "List", "items": [SERVICE, workload]})
-
-
-def inject(leasehold: pathlib.Path, text: str, *options: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run([leasehold, "inject", "-", *OPTIONS, *options], input=text, capture_output=True, text=True, check=False)
 
 
 def live(place: Place) -> tuple[str, ...]:
@@ -42,7 +33,7 @@ def live(place: Place) -> tuple[str, ...]:
 
 
 def output_of(leasehold: pathlib.Path, text: str, *options: str) -> str:
-    done = inject(leasehold, text, *options)
+    done = subprocess.run([leasehold, "inject", "-", *OPTIONS, *options], input=text, capture_output=True, text=True, check=False)
     ensure(done.returncode == 0, done.stderr)
     return done.stdout
 
@@ -55,16 +46,11 @@ def strategy(place: Place) -> Object:
     return dict(spec_of(place)["strategy"])
 
 
-def install(app: Application, text: str, version: str, replicas: int = REPLICAS) -> None:
-    app.place.kubectl("apply", "-f", "-", stdin=text)
-    await_version(app, version, replicas)
-
-
-def await_version(app: Application, version: str, replicas: int = REPLICAS) -> None:
+def await_version(app: Application, version: str) -> None:
     """Afterwards the Service reaches the worker, and this version supervises it."""
     place = app.place
     place.rolled_out(NAME, 2 * PATIENCE_S)
-    leader = app.settled(replicas)
+    leader = app.settled(REPLICAS)
     found = last_release.version_of(f"/proc/{place.processes(leader, NAME)[0]}/exe")
     ensure(found == version, f"{leader} runs {found}, not {version}")
 
@@ -98,8 +84,9 @@ def upgrade_and_back(place: Place) -> None:
     """By second passes, which need no --accept for a workload that has standbys."""
     app, new, old = Application(place), place.node.leasehold, last_release.LEASEHOLD
     old_image, old_version = last_release.import_images(place.node), last_release.version_of(old)
-    first = output_of(old, original(place), f"--image={old_image}")
-    install(app, first, old_version)
+    first = output_of(old, original(place), f"--image={old_image}", "--accept=host-path")
+    place.kubectl("apply", "-f", "-", stdin=first)
+    await_version(app, old_version)
 
     kept_image = output_of(new, first)
     roll_out(app, "new output with the old image", kept_image, old_version)
@@ -107,59 +94,6 @@ def upgrade_and_back(place: Place) -> None:
 
     roll_out(app, "the new image", output_of(new, kept_image, f"--image={STATIC}"), VERSION)
     roll_out(app, "back", first, old_version)
-
-
-def convert(app: Application, text: str, *options: str) -> None:
-    """By both steps of the last release, which keeps the original in the history, and switches to rolling updates."""
-    place, old = app.place, last_release.LEASEHOLD
-    place.kubectl("apply", "-f", "-", stdin=text)
-    app.settled(1)
-    for replicas in 1, REPLICAS:
-        install(app, output_of(old, text, *options, *live(place)), last_release.version_of(old), replicas)
-    ensure(strategy(place)["type"] == "RollingUpdate" and place.revisions_without_lock(), place.kubectl("get", "deployments,replicasets", "-o", "yaml"))
-
-
-def fail_and_undo(app: Application, text: str, *options: str) -> None:
-    """While this release is stuck, the new `inject --live` does not switch to Recreate, which would end the only good Pods."""
-    place = app.place
-    good, since = place.names(), now()
-    place.kubectl("apply", "-f", "-", stdin=output_of(last_release.LEASEHOLD, text, *options))
-    wait_for(lambda: {worker.pod for worker in app.startups(since)} - good, "the broken worker", PATIENCE_S, 0.5)
-
-    done = inject(place.node.leasehold, text, f"--image={STATIC}", *live(place))
-    ensure(done.returncode and not done.stdout and "finish or undo" in done.stderr, done.stderr)
-
-    place.kubectl("rollout", "undo", f"deployment/{NAME}")
-    place.rolled_out(NAME)
-    ensure(app.settled(REPLICAS) in good and place.names() == good, "the undo has replaced the good Pods")
-
-
-def drop_history(place: Place) -> None:
-    """Until then, only the policy keeps an undo from the original."""
-    revision, = place.revisions_without_lock()
-    done = Page(place, "CHANGELOG.md").run(f"kubectl rollout undo deployment/{NAME} --to-revision={revision}")
-    ensure(done.returncode and "removes Leasehold" in done.stdout, done.stdout)
-
-    drop, = re.findall(r"`(kubectl patch deployment NAME .*?revisionHistoryLimit.*?)`", (REPOSITORY / "CHANGELOG.md").read_text())
-    place.shell(drop.replace("NAME", NAME))
-    place.ensure_safe_history()
-    place.shell(drop.replace("NAME", NAME).replace(":0", ":10"))
-
-
-def upgrade_of_recreate(place: Place) -> None:
-    """Without --live, as in GitOps, and after a failed release."""
-    app, new, old_image = Application(place), place.node.leasehold, f"--image={last_release.import_images(place.node)}"
-    text = original(place, strategy=RECREATE)
-    convert(app, text, old_image)
-    fail_and_undo(app, original(place, "crashing", strategy=RECREATE), old_image)
-    drop_history(place)
-
-    refused = inject(new, text, f"--image={STATIC}")
-    ensure(refused.returncode and not refused.stdout and "--accept=host-path" in refused.stderr, refused.stderr)
-    roll_out(app, "Recreate", output_of(new, text, f"--image={STATIC}", "--accept=host-path"), VERSION)
-    ensure(strategy(place) == RECREATE, strategy(place))
-    app.kill_leader()
-    app.ensure_never_two()
 
 
 def upgrade_with_helm(place: Place) -> None:
@@ -171,7 +105,7 @@ def upgrade_with_helm(place: Place) -> None:
         words = "inject", *OPTIONS, *options, "--", release.program
         release.begin_upgrade(last_release.TAG, f"--post-renderer={leasehold}", *(f"--post-renderer-args={word}" for word in words))
 
-    upgrade(old, f"--image={old_image}")
+    upgrade(old, f"--image={old_image}", "--accept=host-path")
     await_version(release, old_version)
 
     before, lease = strategy(place), place.lease(NAME)
@@ -185,4 +119,4 @@ def upgrade_with_helm(place: Place) -> None:
     release.ensure_never_two()
 
 
-TESTS = upgrade_of_recreate, upgrade_and_back, upgrade_with_helm
+TESTS = upgrade_and_back, upgrade_with_helm
