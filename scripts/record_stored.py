@@ -166,6 +166,20 @@ def handover(s: Stage) -> Entries:
     return {"asked to hand over": asked, "handed over": s.save()}
 
 
+def stop(s: Stage) -> Entries:
+    """The worker ignores its stop signal, and the leader is killed while it waits."""
+    ready = s.folder / "ready"
+    worker = ("sh", "-c", f"trap '' TERM; touch {ready}; exec sleep 1000")
+    a = s.run("a", *LONG, "--local-lock", s.local_lock, "--drain-timeout", "5m", worker=worker)
+    s.await_renewal("a")
+    wait_for(ready.exists, a.tell)
+
+    a.process.terminate()
+    wait_for(lambda: s.note("stop").get("token"), a.tell)
+    a.crash()
+    return {"killed while stopping": s.save(local_lock=s.local_lock.read_text())}
+
+
 def jobs(s: Stage) -> Entries:
     """The forced run follows the one that has succeeded. Each other run begins without a lock, so that it is due."""
     if not s.has("--once-every"):
@@ -232,7 +246,7 @@ def main() -> None:
         sys.exit(__doc__)
     old, output = map(pathlib.Path, sys.argv[1:])
     program = old.resolve() / "build/leasehold"
-    scenes = (records, local_lock, local_lock_of_init, local_lock_of_sidecar, handover, jobs, proofs)
+    scenes = (records, local_lock, local_lock_of_init, local_lock_of_sidecar, handover, stop, jobs, proofs)
 
     with concurrent.futures.ThreadPoolExecutor(4) as pool:
         parts = {kind: [pool.submit(play, program, kind, scene) for scene in scenes] for kind in COLLECTIONS}

@@ -232,6 +232,16 @@ def test_a_request_ends_only_the_term_that_it_names(w):
     wait_for(lambda: w.note("term")["released"], a.tell)
 
 
+@stored("killed while stopping")
+def test_a_stop_counts_only_for_its_term(w):
+    status = w.status()
+    assert_has(status, holder="a", fencing_token=w.mark["token"])
+    assert seconds_of(status["stopping_since"]) == seconds_of(note_of(w.old, "stop")["since"]), status
+
+    w.leads(w.run("a", *w.local_lock()))
+    assert w.note("stop") is None and "stopping_since" not in w.status(), w.lock()
+
+
 # ---- jobs ----
 
 JOBS = ("job succeeded", "job forced", "job failed", "job killed")
