@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
 """The old version and today's read the same lock from a settings file, in an upgrade and in its rollback.
-A group that the old version keeps on its former lock gets no second worker.
 
 Usage: files.py BUILD OLD    BUILD has today's version, OLD is build_old.sh's folder
 """
@@ -8,7 +7,6 @@ from __future__ import annotations
 
 import concurrent.futures
 import json
-import re
 import sys
 
 from world import Started, Version, World, versions, world
@@ -40,14 +38,12 @@ class Group:
         self.file.write_text(text)
         self.candidates: list[Started] = []
 
-    def command(self, version: Version, name: str, *options: str) -> list[object]:
-        return run_command(version.leasehold, "g", name, self.w.folder, "--config", self.file, *TIMES, *options,
-                           worker=(self.new.build / "stamper", self.stamps.path))
-
-    def roll_out(self, version: Version, *options: str) -> None:
+    def roll_out(self, version: Version) -> None:
         """Starts a candidate. When it knows the leader, ends the one before it."""
         number = len(self.candidates)
-        self.candidates.append(Started(self.w, f"c{number}", self.command(version, f"c{number}", *options), stderr=self.w.log))
+        command = run_command(version.leasehold, "g", f"c{number}", self.w.folder, "--config", self.file, *TIMES,
+                              worker=(self.new.build / "stamper", self.stamps.path))
+        self.candidates.append(Started(self.w, f"c{number}", command, stderr=self.w.log))
         self.candidates[-1].sees("new_leader")
         if number:
             self.candidates[-2].close()
@@ -71,31 +67,11 @@ def play(old: Version, new: Version, text: str) -> None:
         assert overlap([(first, last) for _, first, last, _ in group.stamps.read()]) == 0.0, text
 
 
-def play_former_lock(old: Version, new: Version) -> None:
-    """The group has run without a file, and then gets one that names the Lease leaders-g. The old version stays on the Lease g.
-    Today's does not campaign, and logs the settings with which it joins the old one."""
-    with world(new) as w:
-        group = Group(w, new, "camel.cluster.kubernetes.lease-resource-type=Lease")
-        assert w.run(old.leasehold, "run", "g", "--", "true").returncode == 0
-        group.roll_out(old)
-        assert group.lock(old, "g") == ("lease", "g"), "the old version is not on its former lock"
-
-        refused = Started(w, "refused", group.command(new, "refused"))
-        wait_for(lambda: re.search(r"lock-name[= ]+g\b(?!-)", refused.text()), lambda: f"the name of the former lock from\n{refused.tell()}")
-        for version in (new, old):
-            group.roll_out(version, "--lock=lease", "--lock-name=g")
-
-        assert not any(event["event"] == "started_leading" for event in refused.events()), refused.tell()
-        assert len(group.stamps.read()) == len(group.candidates), "the refused candidate has started a worker"
-        assert overlap([(first, last) for _, first, last, _ in group.stamps.read()]) == 0.0, "two workers lived at once"
-
-
 def main() -> int:
     old, new = versions(*sys.argv[1:3])
     with concurrent.futures.ThreadPoolExecutor(len(FILES)) as pool:
         list(pool.map(lambda text: play(old, new, text), FILES))
-    play_former_lock(old, new)
-    print(f"files: all {len(FILES)} keep their lock, and a group on its former lock gets no second worker")
+    print(f"files: all {len(FILES)} keep their lock")
     return 0
 
 

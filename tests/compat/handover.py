@@ -137,7 +137,7 @@ def replaced(case: Case) -> None:
 
 
 def with_a_slot(case: Case) -> None:
-    """Today's candidate has --slots 1. The old one has no slots, and takes the place of slot 0."""
+    """Today's candidate has --slots 1. The old one runs without slots, and takes the place of slot 0."""
     case.todays = ("--slots", "1")
     leader, standby = case.pair(LONG)
     time.sleep(1)  # for a second worker to show itself

@@ -26,8 +26,7 @@ def application(w: World, kind: str, *command: object, has_volume: bool = False)
         container["volumeMounts"] = [{"name": "data", "mountPath": "/data"}]
         pod["volumes"] = [{"name": "data", "nfs": {"server": "files", "path": "/"}}]
     template = {"metadata": {"labels": labels}, "spec": pod}
-    accepted = {"annotations": {"leasehold.dev/accept": "stateful-set"}} if kind == "StatefulSet" else {}  # 0.1.14 lacks the option
-    objects = ({"apiVersion": "apps/v1", "kind": kind, "metadata": {"name": "app", **accepted}, "spec": {"selector": {"matchLabels": labels}, "template": template}},
+    objects = ({"apiVersion": "apps/v1", "kind": kind, "metadata": {"name": "app"}, "spec": {"selector": {"matchLabels": labels}, "template": template}},
                {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "app"}, "spec": {"selector": labels, "ports": [{"port": 80}]}})
     return "\n---\n".join(map(json.dumps, objects))
 

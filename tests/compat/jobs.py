@@ -17,7 +17,7 @@ from world import PATIENCE_S, Version, World, versions, world
 # isort: split
 from support.process import kill_at_one_blow, wait_for
 
-OUTAGE_S = 18  # longer than the old version's default lease
+OUTAGE_S = 18  # longer than the lease of the start that waits in long_lease()
 
 
 class Job:
@@ -63,82 +63,77 @@ class Job:
         self.w.request("PUT", path, lease)
 
 
-def shared_results(w: World, old: Version, new: Version) -> None:
-    """Each version reads the results of the other, and repeats only a run that was interrupted."""
-    for first, second in ((old, new), (new, old)):
-        for result, script in (("succeeded", "true"), ("failed", "false"), ("interrupted", "kill $$")):
-            job = Job(w, f"{result}-{first.name}")
-            job.does(first, script)
-            job.shows(second, result)
-            done = w.run(*job.words(second, "true"))
-            status = 1 if result == "failed" and second is new else 0
-            assert (done.returncode, job.runs()) == (status, 2 if result == "interrupted" else 1), f"{job.group}: {done}"
+def shared_results(w: World, first: Version, second: Version) -> None:
+    """A version reads the results of the other, and repeats only a run that was interrupted."""
+    for result, script in (("succeeded", "true"), ("failed", "false"), ("interrupted", "kill $$")):
+        job = Job(w, result)
+        job.does(first, script)
+        job.shows(second, result)
+        done = w.run(*job.words(second, "true"))
+        status = 1 if result == "failed" else 0
+        assert (done.returncode, job.runs()) == (status, 2 if result == "interrupted" else 1), f"{job.group}: {done}"
 
 
-def forced(w: World, old: Version, new: Version) -> None:
+def forced(w: World, first: Version, second: Version) -> None:
     job = Job(w, "forced")
     for _ in range(2):
-        job.does(new, "true", "--force")
-        job.does(old, "true")
-        job.shows(new, "succeeded")
-        job.does(new, "true", "--force")
-        job.skips(old)
-        job.skips(new)
+        job.does(first, "true", "--force")
+        job.does(second, "true")
+        job.shows(first, "succeeded")
+        job.does(first, "true", "--force")
+        job.skips(second)
+        job.skips(first)
         job.next_tick()
 
 
-def crash(w: World, old: Version, new: Version) -> None:
+def crash(w: World, first: Version, second: Version) -> None:
     """After a success, the run of the next tick dies. The other version repeats it."""
-    waiting = []
-    for dies, repeats in ((old, new), (new, old)):
-        job = Job(w, f"crash-{dies.name}")
-        job.does(new, "true")
-        job.next_tick()
-        process = job.begins(dies)
-        job.shows(new, "running")
-        kill_at_one_blow(process.pid)
-        waiting.append((job, w.spawn(*job.words(repeats, "true"))))
-    for job, process in waiting:
-        assert (process.wait(PATIENCE_S), job.runs()) == (0, 3), f"{job.group}: the run was not repeated once"
-        job.skips(old)
-        job.skips(new)
+    job = Job(w, "crash")
+    job.does(second, "true")
+    job.next_tick()
+    process = job.begins(first)
+    job.shows(second, "running")
+    kill_at_one_blow(process.pid)
+
+    job.does(second, "true")
+    job.skips(first)
+    job.skips(second)
 
 
-def skipped_starts(w: World, old: Version, new: Version) -> None:
-    """Only the new version reports a failure. Neither says a word beside a running job, although their default leases differ."""
-    for first, second in ((old, new), (new, old)):
-        job = Job(w, f"beside-{first.name}", ())
-        job.begins(first)
-        done = w.run(*job.words(second, "true"))
-        said = [line for line in done.stderr.splitlines() if "reachable" not in line]  # on a busy machine, the server may answer late
-        assert (done.returncode, said, job.runs()) == (0, [], 1), f"{job.group}: {done}"
+def skipped_starts(w: World, first: Version, second: Version) -> None:
+    """A skipped start says nothing beside a running job of the other version, and reports the failure of its run."""
+    job = Job(w, "beside", ())
+    job.begins(first)
+    done = w.run(*job.words(second, "true"))
+    said = [line for line in done.stderr.splitlines() if "reachable" not in line]  # on a busy machine, the server may answer late
+    assert (done.returncode, said, job.runs()) == (0, [], 1), f"{job.group}: {done}"
 
     for result, script, status in (("failed", "exit 3", 3), ("interrupted", "kill $$", 75), ("killed", "", 75)):
         job = Job(w, f"retry-{result}", ())
         if script:
-            job.does(old, script)
+            job.does(first, script)
         else:
-            kill_at_one_blow(job.begins(old).pid)
-        done = w.run(*job.words(new, "true"))
+            kill_at_one_blow(job.begins(first).pid)
+        done = w.run(*job.words(second, "true"))
         assert (done.returncode, job.runs()) == (status, 1), f"{job.group}: {done}"
 
 
-def stopped_by_an_outage(w: World, old: Version, new: Version) -> None:
-    """The job of the new version exits with 0, and the old version repeats it."""
+def stopped_by_an_outage(w: World, first: Version, second: Version) -> None:
+    """The job exits with 0, and the other version repeats it."""
     job = Job(w, "stopped")
-    process = job.begins(new)
+    process = job.begins(first)
     w.request("POST", "/leasehold/faults", {"action": "refuse", "code": 503})
     assert process.wait(PATIENCE_S) == 75, f"{job.group}: {process}"
     w.request("DELETE", "/leasehold/faults")
-    job.does(old, "true")
+    job.does(second, "true")
 
 
-def long_lease(w: World, old: Version, new: Version) -> None:
-    """The job of the new version is cut off for longer than the old version's lease. The old version waits for it all the same."""
+def long_lease(w: World, first: Version, second: Version) -> None:
+    """A job is cut off for longer than the other version's lease. That version waits for it all the same."""
     job, gate = Job(w, "long-lease", ()), w.folder / "gate"
-    process = job.begins(new, f"until test -e {gate}; do sleep 0.2; done", "--user-agent=cut-off")
+    process = job.begins(first, f"until test -e {gate}; do sleep 0.2; done", "--user-agent=cut-off")
     w.request("POST", "/leasehold/faults", {"action": "refuse", "code": 503, "user_agent": "cut-off"})
-    following = w.spawn(*job.words(old, "true", "--force"))
+    following = w.spawn(*job.words(second, "true", "--force", "--lease-duration=15s"))
     time.sleep(OUTAGE_S)
     assert (process.poll(), following.poll(), job.runs()) == (None, None, 1), f"{job.group}: the job was stopped, or runs twice"
 
@@ -150,11 +145,18 @@ def long_lease(w: World, old: Version, new: Version) -> None:
 def main() -> None:
     old, new = versions(sys.argv[1], sys.argv[2])
 
-    def play(part: Callable[[World, Version, Version], None]) -> None:
+    def play(part: Callable[[World, Version, Version], None], first: Version, second: Version) -> None:
         with world(new) as w:
-            part(w, old, new)
-    with concurrent.futures.ThreadPoolExecutor(3) as pool:
-        list(pool.map(play, (long_lease, skipped_starts, stopped_by_an_outage, crash, shared_results, forced)))
+            try:
+                part(w, first, second)
+            except AssertionError as error:
+                raise AssertionError(f"{first.name}, then {second.name}: {error}") from error
+
+    parts = long_lease, skipped_starts, stopped_by_an_outage, crash, shared_results, forced
+    with concurrent.futures.ThreadPoolExecutor(6) as pool:
+        plays = [pool.submit(play, part, *order) for part in parts for order in ((old, new), (new, old))]
+    for one in plays:
+        one.result()
     print("jobs: good")
 
 

@@ -23,8 +23,8 @@ from world import Version, World, versions, world
 
 # No lease expires here, so only the sidecar can end the term of a killed leader.
 ALWAYS = ("--replicas=3", "--lease-duration=10m", "--renew-interval=1s", "--healthy-after=200ms")
-CASES = (("Deployment",), ("Deployment", "--outlive=1h"), ("Deployment", "--lock=configmap", "--kubernetes-events"), ("StatefulSet", "--slots=1"),
-         ("Deployment", "--label-pod="))
+CASES = (("Deployment",), ("Deployment", "--outlive=1h"), ("Deployment", "--lock=configmap", "--kubernetes-events"),
+         ("StatefulSet", "--slots=1", "--accept=stateful-set"), ("Deployment", "--label-pod="))
 RESOURCES = ("leases", "configmaps", "pods", "events")
 VERBS = ("get", "list", "watch", "create", "update", "patch")
 
@@ -124,12 +124,6 @@ def enforce(w: World, role: Any) -> None:
                 w.server.fault(action="refuse", code=403, resource=resource, verb=verb, user_agent="leasehold/")
 
 
-def permissions(objects: Any, kind: str) -> list[Any]:
-    """The rules of the Role, without the names of a StatefulSet's Pods, which the last release does not write."""
-    rules = objects["Role/app-leasehold"]["rules"]
-    return [{**rule, "resourceNames": None} if kind == "StatefulSet" and rule["resources"] == ["pods"] else rule for rule in rules]
-
-
 def play(new: Version, tool: Version, image: Version, converts_again: bool, kind: str, *options: str) -> None:
     """A rollout changes the image, and with `converts_again` also the manifest. The new Pod proves itself and is killed, and its sidecar lets
     the old Pod lead again."""
@@ -137,7 +131,7 @@ def play(new: Version, tool: Version, image: Version, converts_again: bool, kind
         text, objects = inject(w, tool.leasehold, application(w, kind, new.build / "stamper", w.folder / "$(POD_NAME).stamps"), *ALWAYS, *options)
         again = inject(w, new.leasehold, text)[1] if converts_again else objects
         assert again.keys() == objects.keys(), f"a second pass of today's inject makes {list(again)} of {list(objects)}"
-        assert permissions(again, kind) == permissions(objects, kind), "a second pass changes the permissions"
+        assert again["Role/app-leasehold"]["rules"] == objects["Role/app-leasehold"]["rules"], "a second pass changes the permissions"
         if "--outlive=1h" in options:  # on an empty Lease, the first worker would wait for a lease duration
             assert w.run(tool.leasehold, "run", "app", "--", "true").returncode == 0
         enforce(w, objects["Role/app-leasehold"])

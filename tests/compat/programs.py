@@ -38,9 +38,7 @@ DOUBLES = {"test_my_program": ("examples/test_my_program.c",), "test_testing": (
            "test_signals": ("tests/unit/library/test_signals.c", "tests/unit/library/stage_double.c")}
 CONTRACT = "tests/unit/library/contract"
 # Rows of the old table that fail on purpose, with the words of their upgrade steps.
-BROKEN_ROWS = {"leasehold_cluster_view: limits the number of views": "For more than 1,000 views, use several clusters.",
-               "leasehold_cluster_use_view_threads: is too late after the first view, also if that is gone":
-                   "call `leasehold_cluster_use_view_threads()` first"}
+BROKEN_ROWS: dict[str, str] = {}
 # Settings that no command offers.
 FOR_PROGRAMS = {"confirm-stop": "no", "extended-events": "yes", "leader-address": "yes", "statistics": "yes", "balance": "even", "exec-plugins": "yes",
                 "exit-if-late": "no"}
@@ -80,7 +78,7 @@ class Programs:
 
     def test_double(self, name: str) -> None:
         program = self.make(name, "leasehold-testing", *(self.old.source / source for source in DOUBLES[name]))
-        result = self.run(self.new, program, TEST_VIEW_THREADS="1")  # the old tests then follow the upgrade step for several views
+        result = self.run(self.new, program)
         assert result.returncode == 0, result.stdout[-1000:] + result.stderr[-3000:]
 
     def contract(self) -> None:
