@@ -180,7 +180,7 @@ static int on_timer(CURLM *multi, long timeout_ms, void *user)
 static void listen_for(int events)
 {
     struct epoll_event ready[EVENTS_A_TURN];
-    double until_ms = now_ms() + PATIENCE_MS;
+    double until_ms = now_ms() + (double)PATIENCE_MS;
     int running;
     while (crowd.told < events) {
         double now = now_ms(), next = crowd.timer_ms >= 0 && crowd.timer_ms < until_ms ? crowd.timer_ms : until_ms;

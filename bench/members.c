@@ -166,11 +166,12 @@ static int run(const struct shape *shape)
             expected++;
         }
     }
-    double us = (cpu_us() - began) / CHANGES, bytes = (double)allocated / PODS, most = (double)most_allocated / PODS;
+    double us = (cpu_us() - began) / (double)CHANGES;
+    double bytes = (double)allocated / (double)PODS, most = (double)most_allocated / (double)PODS;
     bool lost = reader.differences != expected || reader.known != PODS;
-    bool fits = most <= MEMBER_BYTES_MAX;
+    bool fits = most <= (double)MEMBER_BYTES_MAX;
     printf("%-44s %5.0f bytes a member, at most %5.0f; %6.1f us a change: %4.1f %% of a CPU at %d a second; lost: %s\n", shape->what, bytes,
-           most, us, us * CHANGES_A_SECOND / 1e4, CHANGES_A_SECOND, lost ? "YES" : "none");
+           most, us, us * (double)CHANGES_A_SECOND / 1e4, CHANGES_A_SECOND, lost ? "YES" : "none");
     member_set_unref(reader.told);
     membership_clear(&m);
     watch_decoder_free(&decoder);

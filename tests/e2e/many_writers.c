@@ -93,7 +93,7 @@ static double run_until(unsigned count, unsigned renewals)
 {
     double began = now_s();
     while (!all(count, renewals)) {
-        if (now_s() - began > PATIENCE_S)
+        if (now_s() - began > (double)PATIENCE_S)
             return -1;
         poll(fds, count, 100);
         for (unsigned i = 0; i < count; i++)

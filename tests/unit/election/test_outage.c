@@ -90,7 +90,7 @@ static void fails(struct server *v, struct call *call, int64_t limit_ns)
         [NO_CONNECTION] = ELECTION_FAILURE_UNREACHABLE, [RESET] = ELECTION_FAILURE_UNREACHABLE, [NO_ANSWER] = ELECTION_FAILURE_TIMEOUT,
         [ERROR_5XX] = ELECTION_FAILURE_SERVER,          [ERROR_4XX] = ELECTION_FAILURE_REFUSED,
     };
-    enum way way = (enum way)(chance(v) * WAYS);
+    enum way way = (enum way)(chance(v) * (double)WAYS);
     double now_s = v->stage.now_s, limit_s = (double)limit_ns / 1e9;
     bool is_write = call == &v->write, is_surely_lost = way == NO_CONNECTION || way == ERROR_4XX;
     call->event = (struct election_event){ .kind = !is_write        ? ELECTION_READ_FAILED

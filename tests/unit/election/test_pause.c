@@ -138,7 +138,7 @@ static double takes_over_after(void **state, double late_s)
     STAGE("a");
     struct record theirs = stage_marked("b", 15, 0);
     AT (0) { begins(); reads(theirs, 10); }
-    while (!S->u.started_leading && S->now_s < END_S) {
+    while (!S->u.started_leading && S->now_s < (double)END_S) {
         if (S->u.read)
             read_at = S->now_s + least(late_s, (double)S->u.read_limit_ns / 1e9);
         if (S->u.write.kind != ELECTION_WRITE_NONE)

@@ -222,7 +222,7 @@ static void only_probes_show_that_the_kubelet_runs(void **state)
 static void what_a_restart_cures_is_shown(void **state)
 {
     (void)state;
-    int one, two;
+    int one = 0, two = 0;
     struct script *w = script_open(NULL, NULL);
     leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     struct status_server *p = serve(g);
