@@ -8,8 +8,6 @@ There is no kubelet, so this script deletes the Pod of a JVM that has ended, and
 
 A freeze can end Camel's election in that JVM: see Camel.takes_over(). `camel_no_takeover` counts the handovers that fail for this reason.
 """
-from __future__ import annotations
-
 import argparse
 import concurrent.futures
 import functools

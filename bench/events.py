@@ -10,8 +10,6 @@
 
 The figures come from the workers' stamps. goals.py has what is wanted.
 """
-from __future__ import annotations
-
 import argparse
 import concurrent.futures
 import http.client
@@ -22,7 +20,8 @@ import sys
 import tempfile
 import time
 from operator import methodcaller
-from typing import Any, Callable
+from typing import Any
+from collections.abc import Callable
 
 import goals
 import measures

@@ -6,8 +6,6 @@
 Each function of FAULTS is a row of the table. It lets all candidates suffer at once, and returns the time from which the seconds count. They come
 from the workers' stamps. Each row has a server of its own, so several can be played at a time.
 """
-from __future__ import annotations
-
 import argparse
 import concurrent.futures
 import contextlib
@@ -26,7 +24,8 @@ import tempfile
 import time
 from collections.abc import Collection, Iterator, Mapping
 from operator import methodcaller
-from typing import Any, Callable
+from typing import Any
+from collections.abc import Callable
 
 import peers
 import results

@@ -1,7 +1,5 @@
 #!/usr/bin/env python3
 """How time and memory of `leasehold inject` grow with its input: tests/python bench/inject_growth.py BUILD"""
-from __future__ import annotations
-
 import argparse
 import json
 import os

@@ -2,8 +2,6 @@
 
 Each process has a development server of its own, behind a proxy. A CPU limit needs root.
 """
-from __future__ import annotations
-
 import concurrent.futures
 import contextlib
 import dataclasses

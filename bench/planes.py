@@ -5,8 +5,6 @@
 
 The rows are judged as those of faults.py. When a fault begins, all candidates are connected to the first node, which is the one that suffers.
 """
-from __future__ import annotations
-
 import argparse
 import contextlib
 import random

@@ -7,8 +7,6 @@ Both builds run the same programs (ratios.c, ratios_program.py), each with its o
 of the machine's speed meets both. A handover lasts from the resignation to the next leader's work, on a development server. To see the noise,
 name one build twice.
 """
-from __future__ import annotations
-
 import argparse
 import collections
 import os

@@ -1,6 +1,4 @@
 """The program in Python of ratios.py: `ratios_program.py HANDOVERS`. It prints lines with the name of a measure and one value in microseconds."""
-from __future__ import annotations
-
 import asyncio
 import sys
 import time

@@ -6,8 +6,6 @@
 The members (shard_member.py) have the default times. This script writes their Pods as a kubelet and the controllers would. `shard_seconds`
 is the sum of the gaps of all shards. A move is the start of a worker. The run fails if a shard has two workers, or the members do not come to rest.
 """
-from __future__ import annotations
-
 import argparse
 import contextlib
 import itertools

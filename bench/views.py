@@ -6,8 +6,6 @@
 One process (many_views.c) leads all views, each with a Lease on a development server. A listener sleeps for 10 ms to stop its work. In a
 planned stop, the time counts from leasehold_cluster_stop(). In an outage, the server hangs, and the time counts from the end of each term.
 """
-from __future__ import annotations
-
 import argparse
 import itertools
 import pathlib

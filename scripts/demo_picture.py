@@ -2,8 +2,6 @@
 
 All times are seconds since the event of their row. The picture has its own background, so that it can be read on a dark page, too.
 """
-from __future__ import annotations
-
 import html
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple

@@ -15,9 +15,12 @@ shell=$(scripts/new-files.sh . | while read -r file; do
 done)
 go=$(scripts/new-files.sh '*.go')
 
+for_debians_python='{"packaging/**" = "py311", "scripts/{man3,install_python}.py" = "py311"}'
+
 [ -x $ruff/bin/ruff ] || { python3 -m venv $ruff && $ruff/bin/pip install --quiet --disable-pip-version-check ruff==$version; }
 failed=0
-echo "$python" | xargs -r $ruff/bin/ruff check --quiet --no-cache --line-length 160 --target-version py315 --output-format concise || failed=1
+echo "$python" | xargs -r $ruff/bin/ruff check --quiet --no-cache --line-length 160 --output-format concise --target-version py315 \
+    --config "per-file-target-version = $for_debians_python" || failed=1
 echo "$shell" | xargs shellcheck --external-sources --format gcc .ci/run || failed=1
 # pkg-config knows only an installed library, and go vet needs only the headers. The tests fill the same cache.
 export PATH="$PATH:/usr/local/go/bin" PKG_CONFIG=true CGO_CFLAGS="-I$PWD/include" GOCACHE="$PWD/build/release/go-cache"

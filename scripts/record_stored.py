@@ -6,8 +6,6 @@ Usage: tests/python scripts/record_stored.py OLD tests/stored/VERSION.json    OL
 It needs root and faketime. Each entry of the file has the lock `object` as the server returned it. A scene is left out if the release
 lacks its option.
 """
-from __future__ import annotations
-
 import concurrent.futures
 import contextlib
 import json

@@ -1,15 +1,12 @@
 #!/usr/bin/env python3
 """Runs cargo for the crates in bindings/rust: `cargo.py test --workspace`. Without a cargo that is new enough, it is skipped;
 see support/skips.py."""
-from __future__ import annotations
-
 import os
 import pathlib
 import re
 import shutil
 import subprocess
 import sys
-from typing import Optional
 
 from support.skips import skip
 
@@ -18,7 +15,7 @@ NO_CARGO = f"no cargo {AT_LEAST[0]}.{AT_LEAST[1]} or newer on PATH or in ~/.carg
 CRATES = pathlib.Path(__file__).resolve().parents[1] / "bindings" / "rust"
 
 
-def find_cargo() -> Optional[str]:
+def find_cargo() -> str | None:
     for cargo in (os.environ.get("CARGO"), shutil.which("cargo"), os.path.expanduser("~/.cargo/bin/cargo")):
         if cargo and os.path.exists(cargo):
             found = re.match(r"cargo (\d+)\.(\d+)", subprocess.run([cargo, "--version"], capture_output=True, text=True).stdout)

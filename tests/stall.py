@@ -3,8 +3,6 @@
 A test that depends on a short time limit fails by chance in CI. Here it fails often. A stall takes all processors from every program on the
 machine, by real-time priority, and so needs root.
 """
-from __future__ import annotations
-
 import argparse
 import os
 import random

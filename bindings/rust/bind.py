@@ -7,12 +7,10 @@ testing.h.
 
 The comments of the headers become the documentation. Run it after each change of a C header.
 """
-from __future__ import annotations
-
 import pathlib
 import re
 import sys
-from typing import Iterator
+from collections.abc import Iterator
 
 HERE = pathlib.Path(__file__).resolve().parent
 HEADERS = HERE.parents[1] / "include" / "leasehold"

@@ -5,8 +5,6 @@
 
 Settings come from LEASEHOLD_... variables and KUBECONFIG. On SIGTERM and Ctrl-C the work ends, and the lock is released.
 """
-from __future__ import annotations
-
 import logging
 import sys
 

@@ -5,8 +5,6 @@
 
 On SIGTERM and Ctrl-C the work ends, and the locks are released.
 """
-from __future__ import annotations
-
 import asyncio
 import logging
 

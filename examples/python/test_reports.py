@@ -1,6 +1,4 @@
 """Tests without a server, and without waiting: pytest test_reports.py"""
-from __future__ import annotations
-
 import pytest
 from leasehold.testing import Cluster
 

@@ -3,11 +3,10 @@
 When a worker process ends, for example at a reload (SIGHUP), its work ends, and another process sends the mails at once.
 With --preload, the master process imports this file: start the thread in the hook post_worker_init of gunicorn.conf.py instead.
 """
-from __future__ import annotations
-
 import logging
 import threading
-from typing import Any, Callable, Iterable
+from typing import Any
+from collections.abc import Callable, Iterable
 
 import leasehold
 

@@ -9,8 +9,6 @@
 
 Usage: abi.py BUILD OLD
 """
-from __future__ import annotations
-
 import pathlib
 import re
 import subprocess

@@ -3,8 +3,6 @@
 
 Usage: all.py BUILD FOLDER [--only PART,...]    FOLDER is for the last release and its programs
 """
-from __future__ import annotations
-
 import argparse
 import concurrent.futures
 import pathlib

@@ -5,8 +5,6 @@
 
 A * stands for any one name of the path, such as each command that has an option. The old promise stays in the record until the next release.
 """
-from __future__ import annotations
-
 import re
 
 

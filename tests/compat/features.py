@@ -3,8 +3,6 @@ records and compares it.
 
 Not here: comparing, and what every candidate offers (surface.py).
 """
-from __future__ import annotations
-
 import concurrent.futures
 import json
 import pathlib

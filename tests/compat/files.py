@@ -3,8 +3,6 @@
 
 Usage: files.py BUILD OLD    BUILD has today's version, OLD is build_old.sh's folder
 """
-from __future__ import annotations
-
 import concurrent.futures
 import json
 import sys

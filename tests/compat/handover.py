@@ -4,8 +4,6 @@ ends the term, and two workers never live at once.
 
 Usage: handover.py BUILD OLD [WORD...]    the cases whose names hold one of the words; BUILD has today's version, OLD is build_old.sh's folder
 """
-from __future__ import annotations
-
 import concurrent.futures
 import pathlib
 import signal

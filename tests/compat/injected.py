@@ -2,8 +2,6 @@
 
 Not here: what is checked of them (features.py, manifests.py).
 """
-from __future__ import annotations
-
 import json
 import pathlib
 import subprocess

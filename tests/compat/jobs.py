@@ -3,8 +3,6 @@
 
 Usage: jobs.py BUILD OLD
 """
-from __future__ import annotations
-
 import concurrent.futures
 import json
 import subprocess

@@ -1,6 +1,4 @@
 """The judges see what they are there for: each break is reported, and what is only added is not."""
-from __future__ import annotations
-
 import pathlib
 import subprocess
 import tempfile

@@ -3,8 +3,6 @@
 
 Usage: live_check.py BUILD OLD
 """
-from __future__ import annotations
-
 import functools
 import re
 import sys

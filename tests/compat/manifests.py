@@ -5,8 +5,6 @@ The containers of a Pod run as processes here, with the command lines, variables
 
 Usage: manifests.py BUILD OLD
 """
-from __future__ import annotations
-
 import concurrent.futures
 import re
 import subprocess

@@ -4,8 +4,6 @@ The test docs/handover plays each program of today's manual. So this file plays 
 
 Usage: manual.py BUILD OLD [WORD...]    with a WORD: the programs whose names hold it, changed or not
 """
-from __future__ import annotations
-
 import json
 import os
 import pathlib

@@ -3,8 +3,6 @@
 
 Usage: packages.py BUILD OLD [Python|Go|Rust ...]
 """
-from __future__ import annotations
-
 import concurrent.futures
 import json
 import os

@@ -4,8 +4,6 @@ the library promises a program, the old table of the headers' contract, a worker
 
 Usage: programs.py BUILD OLD
 """
-from __future__ import annotations
-
 import concurrent.futures
 import functools
 import json

@@ -3,8 +3,6 @@
 
 Usage: rollouts.py BUILD OLD
 """
-from __future__ import annotations
-
 import concurrent.futures
 import sys
 import time

@@ -1,6 +1,4 @@
 """Reads the routes of --http."""
-from __future__ import annotations
-
 import re
 import urllib.error
 import urllib.request

@@ -2,12 +2,10 @@
 
 Not here: where the names come from (surface.py, features.py, packages.py).
 """
-from __future__ import annotations
-
-from typing import Any, Union
+from typing import Any
 
 # A tree of names. Its leaves are a value that has to stay, or a list: the types of a field of JSON, null left out.
-Tree = Union[dict[str, "Tree"], list[str], str, int]
+type Tree = dict[str, Tree] | list[str] | str | int
 
 
 def lost(recorded: Tree, now: Tree, path: str = "") -> list[str]:

@@ -2,8 +2,6 @@
 
 Usage: shards.py BUILD OLD
 """
-from __future__ import annotations
-
 import subprocess
 import sys
 import time

@@ -7,8 +7,6 @@ Usage: surface.py BUILD              compare the version in BUILD with surface.j
        surface.py BUILD --record     add what the version in BUILD offers to surface.json, after a new option and at a release
        surface.py BUILD --settle     after a release: apply the intended breaks to the record, and empty their list
 """
-from __future__ import annotations
-
 import argparse
 import concurrent.futures
 import json

@@ -1,8 +1,6 @@
 #!/usr/bin/env python3
 """The C++ project in tests/consumer/cpp, built outside of the checkout: with the library from a git URL (FetchContent), from an installed copy
 (find_package), and with pkg-config. Each program then runs in a terminal. Usage: outside.py BUILD"""
-from __future__ import annotations
-
 import os
 import pathlib
 import shutil

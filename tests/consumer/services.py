@@ -1,8 +1,6 @@
 #!/usr/bin/env python3
 """The services to copy (examples/service-c, examples/service-cpp): each is built outside of the checkout with an installed library, and then two
 copies run on `leasehold dev`. Usage: services.py SOURCE BUILD"""
-from __future__ import annotations
-
 import os
 import pathlib
 import shutil

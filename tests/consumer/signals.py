@@ -1,8 +1,6 @@
 #!/usr/bin/env python3
 """What each example does for a person who starts it in a terminal: Ctrl-C and TERM release the lock, a standby says that it stands by, and a
 server that cannot be reached is reported. Usage: signals.py BUILD"""
-from __future__ import annotations
-
 import os
 import pathlib
 import signal

@@ -1,6 +1,4 @@
 """The first programs of the guides, changed as a reader changes them: `tests/pytest tests/docs/advice.py`."""
-from __future__ import annotations
-
 import pathlib
 import re
 import subprocess

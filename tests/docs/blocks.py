@@ -1,6 +1,4 @@
 """Finds all code that the manual shows: in its pages, in the comments of headers and packages, and in the examples."""
-from __future__ import annotations
-
 import dataclasses
 import pathlib
 import re

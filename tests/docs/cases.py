@@ -1,6 +1,4 @@
 """What happens to a program of the manual, and what it must do then. programs.py says which cases each program goes through."""
-from __future__ import annotations
-
 import dataclasses
 import fcntl
 import os

@@ -1,6 +1,4 @@
 """Builds a program of programs.py, with the library of the build and with the caches that other tests fill. Its STEP runs the script ./step."""
-from __future__ import annotations
-
 import functools
 import json
 import os

@@ -16,8 +16,6 @@ Any other step succeeds. The steps of `second` wait for the file `gate`, so that
 
 The fault `restart` stops Redis while both processes are web servers. Its cases need no lease to expire, so they get the long lease of untimed tests.
 """
-from __future__ import annotations
-
 import concurrent.futures
 import dataclasses
 import http.client

@@ -1,6 +1,4 @@
 """Runs the recipes of docs/python.md, unchanged, in the real frameworks: `tests/pytest tests/docs/frameworks.py`. pip installs these into the build."""
-from __future__ import annotations
-
 import os
 import pathlib
 import re

@@ -3,8 +3,6 @@
 
 The first program of each language also goes through the other cases of cases.py.
 programs.py lists the programs; a WORD chooses those whose name contains it. If a tool is missing, the other programs are played."""
-from __future__ import annotations
-
 import concurrent.futures
 import pathlib
 import subprocess

@@ -1,8 +1,6 @@
 #!/usr/bin/env python3
 """Checks that each link of a page leads to a file and a heading, that each page which a source names exists, and that pages and examples
 name Leasehold's image with the tag that docs/install.md pushes."""
-from __future__ import annotations
-
 import pathlib
 import re
 import sys

@@ -3,8 +3,6 @@
 
 A reader pastes a whole block into bash or zsh. That shell continues after a failure, and the reader's names differ from ours.
 """
-from __future__ import annotations
-
 import pathlib
 import re
 import sys

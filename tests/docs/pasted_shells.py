@@ -1,6 +1,4 @@
 """Pastes blocks of the manual into bash and zsh, with stand-ins for the programs. It also shows that each rule of pasted.py finds its fault."""
-from __future__ import annotations
-
 import pathlib
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 #!/usr/bin/env python3
 """Says for all code of the manual how handover.py plays it, or why it does not. `programs.py` checks that no code is missing here."""
-from __future__ import annotations
-
 import dataclasses
 import re
 import sys

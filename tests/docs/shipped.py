@@ -1,6 +1,4 @@
 """What a user copies works as it is: the options for programs that load on standby, and the scraping of the manifests in deploy/."""
-from __future__ import annotations
-
 import contextlib
 import pathlib
 import re

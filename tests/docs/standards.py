@@ -1,6 +1,4 @@
 """The manual's programs compile with other standards and libraries than the default: `tests/pytest tests/docs/standards.py`."""
-from __future__ import annotations
-
 import os
 import pathlib
 import subprocess

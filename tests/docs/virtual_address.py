@@ -2,8 +2,6 @@
 
 Two machines, the client and the API server each have a network namespace. A bridge in that of the server connects them.
 """
-from __future__ import annotations
-
 import os
 import pathlib
 import shlex

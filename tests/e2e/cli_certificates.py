@@ -1,6 +1,4 @@
 """Certificates that change under running candidates: as files, which are read again, and as data, which only a restart reads."""
-from __future__ import annotations
-
 import base64
 import json
 import pathlib

@@ -1,6 +1,4 @@
 """`run --check`: a worker that hangs is stopped, and another candidate leads until the check succeeds again."""
-from __future__ import annotations
-
 import pathlib
 import re
 import subprocess

@@ -1,6 +1,4 @@
 """`run --cleanup`: a command undoes what the worker has left, however it has ended, and before the lease is released."""
-from __future__ import annotations
-
 import os
 import pathlib
 import signal

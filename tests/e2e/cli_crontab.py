@@ -1,6 +1,4 @@
 """The crontab line of docs/jobs.md, on machines that share their files. tests/interop/postfix.py lets its job send mail."""
-from __future__ import annotations
-
 import gzip
 import re
 import subprocess

@@ -1,8 +1,6 @@
 """A program observes the same under `run` as without it, except for the table "What CMD inherits" of the reference.
 
 tests/vm/guest.py repeats the comparison in a cgroup with limits."""
-from __future__ import annotations
-
 import os
 import pathlib
 import re

@@ -1,6 +1,4 @@
 """The log of `leasehold run`: one dated line for each thing that happens, one JSON object a line where that was asked for."""
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,6 +1,4 @@
 """`--outlive`: each wait for the long lease is reported with a command, and this command ends it. All ways into the wait run at once."""
-from __future__ import annotations
-
 import concurrent.futures
 import contextlib
 import datetime

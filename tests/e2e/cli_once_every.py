@@ -1,6 +1,4 @@
 """`run --once-every`: the same cron line on several machines runs its job on one of them, once for each tick."""
-from __future__ import annotations
-
 import datetime
 import json
 import signal
@@ -28,7 +26,7 @@ class OnceEvery(Workers):
     def note(self, hours: float) -> None:
         """Moves the last run into the past or the future."""
         key = "leasehold.dev/tick"
-        start = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(hours=hours)
+        start = datetime.datetime.now(datetime.UTC) + datetime.timedelta(hours=hours)
         text = json.dumps({"start": start.strftime("%Y-%m-%dT%H:%M:%S.%fZ"), "nonce": "5f"})
         self.request("PATCH", "/apis/coordination.k8s.io/v1/namespaces/default/leases/nightly", {"metadata": {"annotations": {key: text}}},
                      "application/merge-patch+json")

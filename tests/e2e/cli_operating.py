@@ -1,6 +1,4 @@
 """Produces the faults and the output that docs/troubleshooting.md and docs/operating.md show. Candidates have the default times, as there."""
-from __future__ import annotations
-
 import json
 import re
 import subprocess

@@ -1,6 +1,4 @@
 """Options that need or exclude each other, or have no effect, and the warnings that a user sees without -v."""
-from __future__ import annotations
-
 import json
 import pathlib
 import re

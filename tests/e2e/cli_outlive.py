@@ -1,6 +1,4 @@
 """`--outlive`: the work goes on while the API server is away, and there is still only one worker."""
-from __future__ import annotations
-
 import json
 import subprocess
 import time

@@ -1,6 +1,4 @@
 """`run --on-outage=pause`: the worker is frozen while the lease cannot be renewed, and continues if nobody else has led."""
-from __future__ import annotations
-
 import ctypes
 import datetime
 import json

@@ -32,13 +32,13 @@ class Permissions(World):
         self.numbers = itertools.count()
         self.request("POST", "/api/v1/namespaces/default/pods", {"metadata": {"name": "first-pod"}})
 
-    def stand(self, group: str, identity: str, event: str) -> "subprocess.Popen[bytes]":
+    def stand(self, group: str, identity: str, event: str) -> subprocess.Popen[bytes]:
         process: subprocess.Popen[bytes]
         process, events = self.candidate(group, identity)
         wait_for(lambda: self.saw(events, event), f"{event} of {identity}")
         return process
 
-    def start(self, command: str, rights: set[Right], *, is_slow: bool = False) -> tuple["subprocess.Popen[bytes]", str, pathlib.Path]:
+    def start(self, command: str, rights: set[Right], *, is_slow: bool = False) -> tuple[subprocess.Popen[bytes], str, pathlib.Path]:
         """Starts the command with only these permissions, for a new group that has a leader. Returns it, the group and its output."""
         group = f"g{next(self.numbers)}"
         name, *words = command.replace("GROUP", group).split()

@@ -1,6 +1,4 @@
 """`run --priority`: the candidate that should lead takes over by a planned handover, and never back and forth."""
-from __future__ import annotations
-
 import subprocess
 import time
 

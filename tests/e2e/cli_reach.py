@@ -1,6 +1,4 @@
 """`leasehold run` without the capability KILL, and a worker that changes its user."""
-from __future__ import annotations
-
 import errno
 import os
 import signal

@@ -1,6 +1,4 @@
 """`leasehold release`: the lease of a candidate that was killed ends with it, and nobody else's does."""
-from __future__ import annotations
-
 import contextlib
 import http.client
 import json

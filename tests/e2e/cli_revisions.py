@@ -1,6 +1,4 @@
 """`run --revision` on real processes. tests/unit/service/test_rollouts.c has the timing, and more kinds of rollouts."""
-from __future__ import annotations
-
 import contextlib
 import http.client
 import json

@@ -1,6 +1,4 @@
 """`leasehold run --run-as`: the worker is another user's, cannot become root again, and dies with all of Leasehold's processes."""
-from __future__ import annotations
-
 import contextlib
 import grp
 import json

@@ -1,6 +1,4 @@
 """Under a seccomp filter that kills a process for a forbidden system call, as SystemCallFilter= of systemd does, or that plays a platform without it."""
-from __future__ import annotations
-
 import errno
 import os
 import pty

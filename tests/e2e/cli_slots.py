@@ -1,6 +1,4 @@
 """`run --slots N`: N candidates work at a time, each with a number that no other has."""
-from __future__ import annotations
-
 import json
 import signal
 import subprocess

@@ -1,6 +1,4 @@
 """What `leasehold status` says about a rollout that waits."""
-from __future__ import annotations
-
 import json
 import time
 

@@ -1,6 +1,4 @@
 """A paused virtual machine, as `run` sees it afterwards: only the hardware clock has gone on. A file stands in for that clock."""
-from __future__ import annotations
-
 import subprocess
 import time
 

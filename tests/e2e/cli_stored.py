@@ -5,8 +5,6 @@ job's run, the lines that identify a local lock file, and the term that a reques
 
 No test has an upper limit of time. A stored lease of 5 s is awaited. One of 10 minutes outlasts the test, so only a proof can end it.
 """
-from __future__ import annotations
-
 import contextlib
 import datetime
 import http.client

@@ -1,6 +1,4 @@
 """A person at a terminal: colours, the short help, and what is typed into `run`. Programs that use a pipe get none of this."""
-from __future__ import annotations
-
 import contextlib
 import os
 import pty

@@ -1,6 +1,4 @@
 """The probes of the worker on real processes, and the label that follows them. tests/unit/cli/test_vitals.c has their timing."""
-from __future__ import annotations
-
 import json
 import os
 import pwd

@@ -1,6 +1,4 @@
 """`run --warm`: the program starts on standby and prepares itself, and works only after it has read its line."""
-from __future__ import annotations
-
 import contextlib
 import http.client
 import json

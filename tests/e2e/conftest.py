@@ -1,6 +1,4 @@
 """Options of pytest for the end-to-end tests, and the effect of the marker `timed`."""
-from __future__ import annotations
-
 import re
 
 import pytest

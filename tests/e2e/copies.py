@@ -3,13 +3,12 @@ most, and always gets a new one.
 
     tests/pytest tests/e2e/copies.py [--real] [--rounds N] [--seed N]
 """
-from __future__ import annotations
-
 import random
 import signal
 import subprocess
 import time
-from typing import Any, Callable
+from typing import Any
+from collections.abc import Callable
 
 import pytest
 from e2e.cli_world import LEASEHOLD, STAMPER, World

@@ -1,6 +1,4 @@
 """A run of supervisor_puppet.c: the test is its elector, and moves its clock. No test of this kind has a limit in real time."""
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import mmap

@@ -2,8 +2,6 @@
 
     tests/pytest tests/interop/broken_server.py
 """
-from __future__ import annotations
-
 import contextlib
 import pathlib
 from collections.abc import Iterator

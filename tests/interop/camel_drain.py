@@ -1,6 +1,4 @@
 """examples/camel with the real Camel: a standby finishes a long exchange after TERM, as in a rollout."""
-from __future__ import annotations
-
 import contextlib
 import http.client
 import pathlib

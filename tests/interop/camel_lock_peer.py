@@ -193,7 +193,7 @@ class Listener:
             threading.Thread(target=self.work, daemon=True).start()
 
     def say(self, event, **more):
-        now = datetime.datetime.now(datetime.timezone.utc).isoformat().replace("+00:00", "Z")
+        now = datetime.datetime.now(datetime.UTC).isoformat().replace("+00:00", "Z")
         line = {"event": event, "group": self.group, "identity": self.pod, **more}
         line.update(time=now, boottime_ns=time.clock_gettime_ns(time.CLOCK_BOOTTIME))
         os.write(1, (json.dumps(line) + "\n").encode())

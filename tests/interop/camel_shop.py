@@ -3,8 +3,6 @@
 
 The tests, the node and the benchmark use it. As a program, it only builds. That needs JDK 25 and Maven 3.10, and the network for the first time.
 """
-from __future__ import annotations
-
 import functools
 import http.client
 import os

@@ -1,6 +1,4 @@
 """Options and fixtures of the tests beside real peers. Each file has a server of its own."""
-from __future__ import annotations
-
 import contextlib
 import pathlib
 import tempfile
@@ -32,7 +30,7 @@ def pytest_configure(config: pytest.Config) -> None:
 
 
 @pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_makereport(item: pytest.Function) -> Generator[None, Any, None]:
+def pytest_runtest_makereport(item: pytest.Function) -> Generator[None, Any]:
     """Adds the logs of a test's `candidates` to the report of its failure."""
     report = (yield).get_result()
     if report.failed and report.when == "call":

@@ -1,6 +1,4 @@
 """Builds the manager of docs/go.md with controller-runtime/, in the cache. As a program, it only builds."""
-from __future__ import annotations
-
 import os
 import pathlib
 import re

@@ -2,8 +2,6 @@
 
 No container runs. The number of workers is the most that the Pods of a namespace allow: one for each unconverted Pod, and one for each lock.
 """
-from __future__ import annotations
-
 import collections
 import contextlib
 import functools

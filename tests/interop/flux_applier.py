@@ -1,6 +1,4 @@
 """Builds flux/, which applies manifests with Flux's library, in the cache. As a program, it only builds."""
-from __future__ import annotations
-
 import os
 import pathlib
 import shutil

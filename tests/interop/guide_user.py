@@ -1,6 +1,4 @@
 """A user with one application in a new namespace, who types the commands of the guides for kubectl, Helm 3 or Helm 4."""
-from __future__ import annotations
-
 import contextlib
 import itertools
 import json

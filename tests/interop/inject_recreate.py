@@ -2,8 +2,6 @@
 
     tests/pytest tests/interop/inject_recreate.py
 """
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

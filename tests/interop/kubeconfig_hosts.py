@@ -3,8 +3,6 @@
 An address of a test's network namespace belongs to a stranger outside of it. So servers and proxies have loopback addresses, or names that are
 reserved and never resolve (RFC 6761). This test only reads the files. tests/node/life.py reads those of a running node.
 """
-from __future__ import annotations
-
 import ipaddress
 import pathlib
 import re

@@ -4,8 +4,6 @@ With --no-peers, it compares only with kubeconfig/written.json, which --record w
 
 What kubectl refuses is listed in REFUSED where Leasehold refuses it, too. The rest it has always read: a token that is a number, say.
 """
-from __future__ import annotations
-
 import base64
 import json
 import pathlib

@@ -59,7 +59,7 @@ class Leases(Witness):
     @staticmethod
     def _boot(stamp):
         wall = datetime.datetime.fromisoformat(stamp.replace("Z", "+00:00"))
-        epoch = datetime.datetime(1970, 1, 1, tzinfo=datetime.timezone.utc)
+        epoch = datetime.datetime(1970, 1, 1, tzinfo=datetime.UTC)
         return (wall - epoch) // datetime.timedelta(microseconds=1) * 1000 - (time.time_ns() - boot_ns())
 
     def lease_end(self, name, holder, until):

@@ -19,7 +19,7 @@ class Judge(unittest.TestCase):
         self.fleet = Fleet("f", None)
 
     def write(self, at, holder, mark=None):
-        stamp = datetime.datetime.fromtimestamp(self.wall + at, datetime.timezone.utc).isoformat()
+        stamp = datetime.datetime.fromtimestamp(self.wall + at, datetime.UTC).isoformat()
         self.leases.take({"metadata": {"name": self.fleet.lease, "annotations": {"leasehold.dev/term": json.dumps(mark or {})}},
                           "spec": {"holderIdentity": holder, "leaseDurationSeconds": 5 if holder else 1, "renewTime": stamp}})
 

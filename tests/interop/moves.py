@@ -4,8 +4,6 @@
 2. If the application had a worker, and a command's new version is sound or was refused, it has one once the controllers have settled.
 3. A broken new version of a workload with standbys leaves the old worker.
 """
-from __future__ import annotations
-
 import json
 import shlex
 from collections.abc import Callable, Sequence

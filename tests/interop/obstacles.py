@@ -1,6 +1,4 @@
 """Why a Pod cannot be the worker, by the objects of its namespace. It does not share the product's code."""
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -5,8 +5,6 @@ After each order, the printed remedies must lead to a converted workload with st
 
     tests/pytest tests/interop/orders.py [--orders N] [--random-seed FIRST]
 """
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator
 from typing import Any

@@ -2,8 +2,6 @@
 
 The reader has the kuberc that Kubernetes suggests. kubectl 1.29 and 1.33 ignore that file.
 """
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from typing import Any

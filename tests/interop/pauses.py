@@ -1,10 +1,9 @@
 """`run --on-outage=pause` on the real API server: frozen work continues if no other candidate has led, and only then."""
-from __future__ import annotations
-
 import json
 import pathlib
 import signal
-from typing import Any, Callable
+from typing import Any
+from collections.abc import Callable
 
 import pytest
 from interop import stages_world as world

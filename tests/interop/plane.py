@@ -3,8 +3,6 @@
 haproxy balances TCP connections over the API servers, and checks their /readyz. It also carries the traffic between the members, so that
 this can be cut. Not here: the candidates, and what is measured.
 """
-from __future__ import annotations
-
 import base64
 import contextlib
 import csv

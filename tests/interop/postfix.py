@@ -2,8 +2,6 @@
 
 Only sendmail and postdrop run, so the mail stays in the queue. A mount namespace gives the line and Postfix their absolute paths.
 """
-from __future__ import annotations
-
 import os
 import pathlib
 import shutil

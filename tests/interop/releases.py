@@ -1,6 +1,4 @@
 """`leasehold release` on the real API server: the lease of a leader that was killed ends with it, and a late write of the dead does no harm."""
-from __future__ import annotations
-
 import pathlib
 import subprocess
 from typing import Any

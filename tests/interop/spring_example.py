@@ -2,8 +2,6 @@
 
 A JVM is slow to start, so a test is often a story with several checks.
 """
-from __future__ import annotations
-
 import contextlib
 import os
 import pathlib

@@ -4,8 +4,6 @@
 Both have the job and the page of spring-pods/. As a program, it builds those that the node needs. That needs JDK 25, Maven 3.10 and
 micromamba, and the network for the first time.
 """
-from __future__ import annotations
-
 import os
 import pathlib
 import re

@@ -246,7 +246,7 @@ class Stage(unittest.TestCase):
     def renewed_at(lease):
         """Boot time of the record's renewal; holder and test read the same clocks."""
         wall = datetime.datetime.strptime(lease["spec"]["renewTime"], "%Y-%m-%dT%H:%M:%S.%f%z")
-        epoch = datetime.datetime(1970, 1, 1, tzinfo=datetime.timezone.utc)
+        epoch = datetime.datetime(1970, 1, 1, tzinfo=datetime.UTC)
         return (wall - epoch) // datetime.timedelta(microseconds=1) * 1000 - (time.time_ns() - boot_ns())
 
     def lease_end(self, lease):

@@ -2,8 +2,6 @@
 
     tests/pytest tests/interop/update_blocks.py
 """
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

@@ -1,6 +1,4 @@
 """The web application of images.py as its user sees it: its workers, its Pods and its Service. Helm or kubectl installs it."""
-from __future__ import annotations
-
 import json
 import os
 import pathlib

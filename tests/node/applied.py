@@ -2,8 +2,6 @@
 
 The namespace enforces the Pod Security level `restricted`. Only the application's image names its user, who is not that of Leasehold's image.
 """
-from __future__ import annotations
-
 import json
 
 from application import NAME, Application, injected

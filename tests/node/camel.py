@@ -2,8 +2,6 @@
 
 The Pods get this machine's Java and the built application as volumes.
 """
-from __future__ import annotations
-
 import json
 import os
 import pathlib

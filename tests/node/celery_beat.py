@@ -2,8 +2,6 @@
 
 The Pods get this machine's Python, and the Celery and Redis of build-node.sh, as volumes. The node has no DNS, so they find Redis in /etc/hosts.
 """
-from __future__ import annotations
-
 import itertools
 import json
 import re

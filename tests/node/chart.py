@@ -2,8 +2,6 @@
 
 The stories note what they measure in a table. They assert only what also holds on a busy machine.
 """
-from __future__ import annotations
-
 import collections
 import functools
 import json

@@ -2,8 +2,6 @@
 
 The stories assert only what also holds on a busy machine. table.py measures the times.
 """
-from __future__ import annotations
-
 import functools
 import re
 import time

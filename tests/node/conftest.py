@@ -1,6 +1,4 @@
 """Makes a test of each story of life.py. The selected stories are played together on one node, and each test reports one result."""
-from __future__ import annotations
-
 import life
 import pytest
 from interop.realserver import REPOSITORY

@@ -3,8 +3,6 @@
 
 Each round has its own Deployments, and each `kubectl apply` has a slot of its own.
 """
-from __future__ import annotations
-
 import concurrent.futures
 import statistics
 import sys

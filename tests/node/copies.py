@@ -1,6 +1,4 @@
 """Counts the copies of nginx in each namespace from outside, by the processes of all nodes."""
-from __future__ import annotations
-
 import collections
 import itertools
 import os

@@ -2,8 +2,6 @@
 
 No story waits for the schedule. It moves the schedule into the past, and the controller catches up at once.
 """
-from __future__ import annotations
-
 import datetime
 import json
 import time

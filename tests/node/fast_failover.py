@@ -1,6 +1,4 @@
 """docs/failover.md after a conversion: two options and a Secret, on the Lease that a candidate has created (`make node-test ONLY=fast_failover`)."""
-from __future__ import annotations
-
 from guides import await_only_ready_pods
 from interop.realserver import REPOSITORY
 from outlive import SOON_S, alone, heirs, lead

@@ -5,8 +5,6 @@
 
 The faults happen one after the other, since starting and ending Pods keeps a small node busy.
 """
-from __future__ import annotations
-
 import argparse
 import itertools
 import pathlib
@@ -14,7 +12,8 @@ import statistics
 import sys
 import time
 import traceback
-from typing import Callable, NamedTuple
+from typing import NamedTuple
+from collections.abc import Callable
 
 from life import option, remove, stubborn
 from node import API, SECOND, Node, command

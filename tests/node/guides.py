@@ -1,6 +1,4 @@
 """The commands of docs/inject.md and operating.md, and the output that these pages show (`make node-test ONLY=guides`)."""
-from __future__ import annotations
-
 from application import Application, is_ready
 from interop.realserver import REPOSITORY
 from page import PATIENCE_S, Page

@@ -5,8 +5,6 @@
 
 The Deployments take turns, so the node is quiet but for the rollout that is measured.
 """
-from __future__ import annotations
-
 import argparse
 import functools
 import itertools

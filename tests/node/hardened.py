@@ -1,6 +1,4 @@
 """A root container that drops the capability KILL, and whose entrypoint changes its user (`make node-test ONLY=hardened`)."""
-from __future__ import annotations
-
 import json
 import signal
 import subprocess

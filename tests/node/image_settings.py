@@ -1,6 +1,4 @@
 """What only a kubelet shows of an image: its STOPSIGNAL, and the search for a program in it (`make node-test ONLY=image`)."""
-from __future__ import annotations
-
 import concurrent.futures
 import contextlib
 import http.client

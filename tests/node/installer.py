@@ -1,6 +1,4 @@
 """The init container leasehold-install with other images than Leasehold's (`make node-test ONLY=installer`)."""
-from __future__ import annotations
-
 import json
 import re
 

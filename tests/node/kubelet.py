@@ -1,6 +1,4 @@
 """The kubelet of the leader's node fails, and its containers keep running (`make node-test ONLY=stopped_kubelet,cut_off_kubelet`)."""
-from __future__ import annotations
-
 import signal
 from collections.abc import Callable, Iterator
 

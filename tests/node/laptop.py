@@ -1,6 +1,4 @@
 """deploy/leasehold-in-docker.sh, installed as in docs/reference/install.md (`make node-test ONLY=laptop`)."""
-from __future__ import annotations
-
 import contextlib
 import http.client
 import json

@@ -3,8 +3,6 @@
 
 That build is linked dynamically, and `leasehold install` copies only the binary. So the application's image has its libraries as well.
 """
-from __future__ import annotations
-
 import functools
 import io
 import re

@@ -4,8 +4,6 @@
 
 Each test has a namespace of its own. Several run at a time, since they wait more than they work. conftest.py plays the selected ones.
 """
-from __future__ import annotations
-
 import concurrent.futures
 import datetime
 import json
@@ -14,7 +12,7 @@ import re
 import signal
 import textwrap
 import time
-from typing import Callable
+from collections.abc import Callable
 
 import chart
 import clients

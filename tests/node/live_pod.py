@@ -1,6 +1,4 @@
 """The Pod of `leasehold preflight --live`, and that the check does no harm: `make node-test ONLY=live`."""
-from __future__ import annotations
-
 import contextlib
 import signal
 import socket

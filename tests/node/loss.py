@@ -3,8 +3,6 @@
 
 With its default times, Kubernetes replaces the Pods of that node only after six minutes.
 """
-from __future__ import annotations
-
 import concurrent.futures
 import contextlib
 import signal

@@ -1,6 +1,4 @@
 """The four sides of table.py, and the figures of one event on one side."""
-from __future__ import annotations
-
 import argparse
 import collections
 import concurrent.futures

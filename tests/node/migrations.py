@@ -2,8 +2,6 @@
 
 The database is a folder of the node. Version N of the application migrates it to schema N.
 """
-from __future__ import annotations
-
 import concurrent.futures
 import json
 from collections.abc import Callable

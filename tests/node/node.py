@@ -2,8 +2,6 @@
 
 It must run in namespaces of its own, see run.py. Nothing outside reaches it, and it reaches nothing outside.
 """
-from __future__ import annotations
-
 import json
 import os
 import pathlib

@@ -3,8 +3,6 @@
 All Pods of a node have the same server. So these stories share an outage, each in a namespace of its own. A story is a generator: it pauses
 when the outage may begin, and again when it has done its part in the middle of it. A third pause waits for a short restart of the server.
 """
-from __future__ import annotations
-
 import concurrent.futures
 import functools
 import json
@@ -15,7 +13,7 @@ import signal
 import subprocess
 import time
 from collections.abc import Iterable, Iterator
-from typing import Callable
+from collections.abc import Callable
 
 from application import NAME, Application
 from images import STATIC

@@ -1,6 +1,4 @@
 """A page of the manual as its reader follows it: in a folder with the reader's files, and with kubectl and `leasehold` set to one namespace."""
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -2,8 +2,6 @@
 
 The workers of the images leave stamps (tests/e2e/stamp.h) in /data, a folder of the node that each Pod gets in addition to its manifest.
 """
-from __future__ import annotations
-
 import contextlib
 import json
 import os
@@ -11,7 +9,8 @@ import pathlib
 import re
 import signal
 import time
-from typing import Any, Callable, NamedTuple
+from typing import Any, NamedTuple
+from collections.abc import Callable
 
 from interop.realserver import REPOSITORY
 from node import Node, command

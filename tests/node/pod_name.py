@@ -3,8 +3,6 @@
 The worker is a broker that keeps its messages in a folder with its own name, and serves them. The node has no DNS, so clients use the
 address of a Service.
 """
-from __future__ import annotations
-
 import json
 import re
 import subprocess

@@ -1,6 +1,4 @@
 """A command `docker` like that of a Mac, with Leasehold's image. Podman is its engine. It must run in the namespaces of a node."""
-from __future__ import annotations
-
 import pathlib
 import tempfile
 

@@ -1,6 +1,4 @@
 """A converted container's preStop hook in a handover (`make node-test ONLY=pre_stop`)."""
-from __future__ import annotations
-
 import json
 import subprocess
 

@@ -1,6 +1,4 @@
 """A Prometheus that scrapes the Pods of a namespace as deploy/pod-monitor.yaml says, and evaluates deploy/prometheus-rules.yml."""
-from __future__ import annotations
-
 import json
 import pathlib
 import subprocess

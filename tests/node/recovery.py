@@ -5,8 +5,6 @@
 
 All Deployments share the node, so each outage hits them alike.
 """
-from __future__ import annotations
-
 import argparse
 import json
 import pathlib

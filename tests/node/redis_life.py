@@ -3,8 +3,6 @@
 Its Deployment has `Recreate`. It has its data only in memory until it gets its image's STOPSIGNAL, and then saves slowly. At TERM, it saves nothing.
 Other stories need the API server, so in the outage only the Pods of this one lose their route to it.
 """
-from __future__ import annotations
-
 import contextlib
 import json
 import pathlib

@@ -3,8 +3,6 @@
 
 All processes of the command end with it. Where this machine cannot do this, it says why, and succeeds, unless the environment has CI.
 """
-from __future__ import annotations
-
 import os
 import signal
 import subprocess

@@ -2,8 +2,6 @@
 
 Files decide when each step ends, so the story asserts the order of events, and only prints the seconds.
 """
-from __future__ import annotations
-
 import json
 import subprocess
 

@@ -2,8 +2,6 @@
 
 A client of the Service and the stamps of a job judge each event. The Pods get this machine's Java and the jars as volumes.
 """
-from __future__ import annotations
-
 import concurrent.futures
 import contextlib
 import json

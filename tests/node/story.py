@@ -2,8 +2,6 @@
 
 All Pods of a node have the same API server. So a story that needs a fault of the server, or a quiet cluster, is a generator, which pauses until the others are ready.
 """
-from __future__ import annotations
-
 import traceback
 from collections.abc import Callable, Iterator
 

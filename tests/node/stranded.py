@@ -1,6 +1,4 @@
 """The API server refuses all Pods, so no worker runs (`make node-test ONLY=stranded`)."""
-from __future__ import annotations
-
 import time
 
 from application import NAME, Application, is_ready

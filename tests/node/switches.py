@@ -2,8 +2,6 @@
 
 The reader pastes the blocks of docs/spring.md and docs/reference/running-deployment.md into bash or zsh. A small worker stands for the JVM.
 """
-from __future__ import annotations
-
 import copy
 import json
 import os

@@ -6,8 +6,6 @@
 The upgrades share one cluster. Then each failure of a node gets a cluster of its own, and these run side by side.
 The table at the end also has the events that earlier runs have left in the folder.
 """
-from __future__ import annotations
-
 import pathlib
 import signal
 import statistics

@@ -1,6 +1,4 @@
 """Upgrades of workloads that the last release has converted, and the way back (`make node-test ONLY=upgrade`)."""
-from __future__ import annotations
-
 import json
 import pathlib
 import subprocess

@@ -1,6 +1,4 @@
 """Updates that must not take the worker away: a new account, a leftover Pod, and an account that is a hook (`make node-test ONLY=update`)."""
-from __future__ import annotations
-
 import contextlib
 import datetime
 import json

@@ -3,8 +3,6 @@
 
 Each event has a release on each side. All releases wait at the same time, but a timetable gives each command of Helm a slot of its own.
 """
-from __future__ import annotations
-
 import concurrent.futures
 import contextlib
 import os

@@ -1,6 +1,4 @@
 """Admission webhooks for Pods that delay or spoil the leader's label (`make node-test ONLY=hung_webhook,invalid_label`)."""
-from __future__ import annotations
-
 import base64
 import contextlib
 import http.server

@@ -1,6 +1,4 @@
 """nginx behind a Service, installed by Helm, and a client that asks this Service through kube-proxy."""
-from __future__ import annotations
-
 import concurrent.futures
 import contextlib
 import http.client

@@ -4,8 +4,6 @@
     conan.py SOURCE BUILD
 
 libcurl, jansson and libyaml are those of the system: recipes without files stand for them, so that the test needs no server with packages."""
-from __future__ import annotations
-
 import shutil
 import sys
 

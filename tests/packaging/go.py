@@ -3,8 +3,6 @@
 on `leasehold dev`. The tests of the module itself run, too.
 
     go.py SOURCE BUILD"""
-from __future__ import annotations
-
 import json
 import os
 import pathlib
@@ -12,7 +10,6 @@ import re
 import shutil
 import subprocess
 import sys
-from typing import Optional
 
 from outside import LIMIT_S, Outside, run
 from support.manual import ROOT, blocks_of
@@ -56,7 +53,7 @@ def from_manual(words: str) -> str:
     return f"{found}\n"
 
 
-def find_go() -> Optional[str]:
+def find_go() -> str | None:
     for go in (os.environ.get("GO"), shutil.which("go"), "/usr/local/go/bin/go"):
         if go and os.path.exists(go):
             found = re.match(r"go(\d+)\.(\d+)", subprocess.run([go, "env", "GOVERSION"], capture_output=True, text=True).stdout)

@@ -1,12 +1,9 @@
 """Root file systems of their own, for tests that need a system where nothing is installed. Root's rights are needed."""
-from __future__ import annotations
-
 import pathlib
 import shlex
 import shutil
 import subprocess
 from collections.abc import Iterable
-from typing import Optional
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 LIMIT = 1500  # seconds for one command; the first run without caches builds OpenSSL
@@ -27,7 +24,7 @@ exec chroot . /bin/sh -c 'cd "$0" && "$@"; code=$?; exit $code' "$folder" "$@"  
 class Machine:
     """A root. Its processes and mounts do not outlive a command."""
 
-    def __init__(self, folder: pathlib.Path, base: Optional[str] = None, limit_s: int = LIMIT) -> None:
+    def __init__(self, folder: pathlib.Path, base: str | None = None, limit_s: int = LIMIT) -> None:
         self.folder, self.limit_s = folder, limit_s
         folder.mkdir()
         if base:

@@ -1,14 +1,13 @@
 """What tests of packages share: a git repository with the present state of the sources, and programs outside of it that lead a group on `leasehold
 dev`."""
-from __future__ import annotations
-
 import os
 import pathlib
 import subprocess
 import sys
 import tempfile
 import unittest
-from typing import Any, Mapping
+from typing import Any
+from collections.abc import Mapping
 
 from support.skips import skip
 

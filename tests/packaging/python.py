@@ -4,8 +4,6 @@
     python.py SOURCE BUILD
 
 wheel.py tests the wheel of `make wheel`."""
-from __future__ import annotations
-
 import pathlib
 import shutil
 import sys

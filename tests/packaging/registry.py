@@ -1,6 +1,4 @@
 """A real registry for images on loopback, which needs TLS and a password."""
-from __future__ import annotations
-
 import os
 import pathlib
 import subprocess

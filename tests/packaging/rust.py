@@ -5,8 +5,6 @@ checkout leads a group on `leasehold dev`.
     rust.py SOURCE BUILD
 
 Without cargo it is skipped, see tests/cargo.py."""
-from __future__ import annotations
-
 import os
 import pathlib
 import re

@@ -1,6 +1,4 @@
 """What a security team's scanner finds in an image: conda-forge's syft, without a network. As root."""
-from __future__ import annotations
-
 import json
 import os
 import pathlib

@@ -3,8 +3,6 @@
 `make static` builds when Debian has no longer what is pinned.
 
     sources_test.py SOURCES"""
-from __future__ import annotations
-
 import hashlib
 import os
 import pathlib

@@ -4,8 +4,6 @@
     vcpkg.py SOURCE BUILD
 
 libcurl, jansson and libyaml are those of the system: ports that install nothing stand for them, so that the test downloads no sources."""
-from __future__ import annotations
-
 import json
 import os
 import pathlib
@@ -13,7 +11,6 @@ import platform
 import re
 import shutil
 import subprocess
-from typing import Optional
 
 from outside import Outside, run
 from support.skips import skip
@@ -21,7 +18,7 @@ from support.skips import skip
 TRIPLET = {"x86_64": "x64-linux", "aarch64": "arm64-linux"}.get(platform.machine(), "")
 
 
-def find_vcpkg() -> Optional[tuple[str, pathlib.Path]]:
+def find_vcpkg() -> tuple[str, pathlib.Path] | None:
     """The program, and the folder with its ports. If micromamba is installed, it brings both, once."""
     root = os.environ.get("VCPKG_ROOT")
     if root and (found := shutil.which("vcpkg") or shutil.which("vcpkg", path=root)):

@@ -4,8 +4,6 @@
     wheel.py SOURCE BUILD
 
 The libraries are only hidden, in a mount namespace: this machine keeps them."""
-from __future__ import annotations
-
 import contextlib
 import json
 import os

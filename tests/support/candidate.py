@@ -1,6 +1,4 @@
 """A program that campaigns for a lock, ours or a peer's: its processes, its output, its events and its worker's stamps."""
-from __future__ import annotations
-
 import json
 import pathlib
 import signal

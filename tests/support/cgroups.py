@@ -1,6 +1,4 @@
 """Cgroups of the v2 hierarchy. A test asks here whether the machine allows one, and never the product."""
-from __future__ import annotations
-
 import contextlib
 import functools
 import os

@@ -2,8 +2,6 @@
 
     tests/pytest -p support.late_answers -n32 -m 'not timed' tests/e2e/cli_*.py
 """
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

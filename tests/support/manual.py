@@ -2,8 +2,6 @@
 
 Each shown line must be a whole printed line. Their order and the width of columns do not count, and `…` stands for any text.
 """
-from __future__ import annotations
-
 import pathlib
 import re
 from collections.abc import Iterator, Sequence

@@ -2,8 +2,6 @@
 
 It validates nothing and has no controllers. A new Pod ends at once with a log that passes the check. tests/interop has the real server.
 """
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import http.server

@@ -3,16 +3,13 @@ The number is the worker's: a pid, or the token of its term where one process wo
 
 A worker lives from its first stamp to its last, pauses included. This is its stretch.
 """
-from __future__ import annotations
-
 import itertools
 import pathlib
 import time
 from collections.abc import Callable, Hashable, Iterable, Sequence
-from typing import Any, TypeVar
+from typing import Any
 
 Stretch = Sequence[Any]  # begins with (first, last)
-Worker = TypeVar("Worker")
 
 # The same number after a pause longer than this is another process; far above any freeze that a test makes.
 SAME_PROCESS_S = 120.0
@@ -77,7 +74,7 @@ def stretches_of(stamps: Iterable[tuple[int, Hashable]]) -> list[tuple[int, int]
     return sorted((min(its), max(its)) for its in times.values())
 
 
-def overlapping(workers: Iterable[Worker], stretch: Callable[[Any], Stretch] = tuple) -> list[tuple[Worker, Worker]]:
+def overlapping[Worker](workers: Iterable[Worker], stretch: Callable[[Any], Stretch] = tuple) -> list[tuple[Worker, Worker]]:
     """The pairs (older, newer) that lived at once, if only for an instant."""
     ordered = sorted(workers, key=lambda worker: stretch(worker)[0])
     return [(older, newer) for older, newer in itertools.combinations(ordered, 2) if stretch(newer)[0] <= stretch(older)[1]]

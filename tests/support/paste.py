@@ -2,8 +2,6 @@
 
 Unlike a script, such a shell expands aliases, and zsh takes `#` for a word. It has neither `-e` nor `pipefail`.
 """
-from __future__ import annotations
-
 import pathlib
 import shutil
 import subprocess

@@ -1,6 +1,4 @@
 """A pipe for the stderr of a program, whose reader stalls."""
-from __future__ import annotations
-
 import contextlib
 import os
 

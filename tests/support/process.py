@@ -1,6 +1,4 @@
 """Processes as /proc shows them, how to signal and end them, and polling for a condition."""
-from __future__ import annotations
-
 import ctypes
 import functools
 import os
@@ -10,20 +8,19 @@ import signal
 import subprocess
 import time
 from collections.abc import Callable, Container, Iterable, Iterator
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 PATIENCE_S = 60.0  # far above what a condition should take, also on a busy machine
 GRACE_S = 20.0  # between TERM and KILL
 LIBC = ctypes.CDLL(None)
 PR_SET_PDEATHSIG = 1
-Value = TypeVar("Value")
 
 
 class Timeout(TimeoutError, AssertionError):
     """A condition was not met in time. A test counts this as a failed assertion."""
 
 
-def wait_for(condition: Callable[[], Value | None], what: str | Callable[[], str], timeout_s: float = PATIENCE_S, every_s: float = 0.02) -> Value:
+def wait_for[Value](condition: Callable[[], Value | None], what: str | Callable[[], str], timeout_s: float = PATIENCE_S, every_s: float = 0.02) -> Value:
     """Polls until condition() is true, and returns its value. The last poll begins after the timeout, in case this process got no CPU."""
     deadline = time.monotonic() + timeout_s
     while True:

@@ -2,8 +2,6 @@
 
 The attributes of a proxy are its faults, and can be set from any thread. One thread carries the connections of all proxies.
 """
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import ctypes
@@ -17,7 +15,7 @@ import struct
 import threading
 import time
 from collections.abc import AsyncIterator, Coroutine
-from typing import Any, TypeVar
+from typing import Any
 
 # The modes. In all of them connections stay open.
 PASS = "pass"
@@ -31,7 +29,6 @@ PAUSE_S = 0.1  # bytes of a client after such a pause begin a request, whatever 
 SIZE, PIECE = 65536, 256
 POLL_S = 0.02
 SO_ATTACH_FILTER, BPF_RETURN = 26, 6
-Result = TypeVar("Result")
 BROKEN = (OSError, EOFError, asyncio.LimitOverrunError)
 
 LOOP = asyncio.new_event_loop()
@@ -39,7 +36,7 @@ LOOP.set_exception_handler(lambda *_: None)  # of connections that end within a 
 threading.Thread(target=LOOP.run_forever, daemon=True).start()
 
 
-def run(coroutine: Coroutine[Any, Any, Result]) -> Result:
+def run[Result](coroutine: Coroutine[Any, Any, Result]) -> Result:
     return asyncio.run_coroutine_threadsafe(coroutine, LOOP).result()
 
 

@@ -1,6 +1,4 @@
 """Seccomp filters that refuse system calls, or kill a process for them."""
-from __future__ import annotations
-
 import ctypes
 import resource
 import struct

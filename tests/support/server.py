@@ -1,6 +1,4 @@
 """The development server as a child process, and ports on loopback."""
-from __future__ import annotations
-
 import atexit
 import contextlib
 import functools

@@ -2,8 +2,6 @@
 
 tests/pytest loads this file as a plugin. A script calls may_skip() or skip(), or runs `skips.py TEST REASON`. Unit tests use tests/skip.h.
 """
-from __future__ import annotations
-
 import os
 import sys
 from typing import Any, NoReturn

@@ -1,6 +1,4 @@
 """Each skip reaches the summary of .ci/run, and under CI only a forced one passes."""
-from __future__ import annotations
-
 import os
 import pathlib
 import re

@@ -1,6 +1,4 @@
 """How a term ended, as the versions of its lock show it. This tells a release from an expiry without a clock."""
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable
 from typing import Any

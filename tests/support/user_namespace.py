@@ -1,6 +1,4 @@
 """A user namespace whose root is not the host's, as in a Pod with `hostUsers: false`."""
-from __future__ import annotations
-
 import contextlib
 import pathlib
 import subprocess

@@ -5,8 +5,6 @@ They begin when all candidates receive the renewals of the leader, and no other 
 
 Not here: which overlap is excused (limits.py).
 """
-from __future__ import annotations
-
 import contextlib
 import functools
 import random

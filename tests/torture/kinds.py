@@ -3,8 +3,6 @@ program beside a sidecar, threads.
 
 Not here: when a candidate starts, and faults (world.py, faults.py).
 """
-from __future__ import annotations
-
 import dataclasses
 import os
 import pathlib
@@ -12,7 +10,6 @@ import shutil
 import subprocess
 import sys
 from collections.abc import Callable
-from typing import Optional
 
 from support.version import VERSION
 
@@ -70,10 +67,10 @@ class Kind:
     command: Callable[[Tools, Stand], Command]
     is_one_process: bool = False  # which is all parts of a candidate
     only_lease: bool = False
-    why_not: Callable[[Tools], Optional[str]] = lambda tools: None
+    why_not: Callable[[Tools], str | None] = lambda tools: None
 
 
-def build_go(tools: Tools) -> Optional[str]:
+def build_go(tools: Tools) -> str | None:
     """Returns why there is no such program."""
     go, folder = shutil.which("go"), tools.go_program.parent
     if not go:

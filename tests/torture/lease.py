@@ -2,8 +2,6 @@
 
 Not here: which requests make a fault (deploy.py).
 """
-from __future__ import annotations
-
 import contextlib
 import http.client
 import json

@@ -3,8 +3,6 @@ name of a limit in docs/reference/exceptions.md.
 
 Not here: how the facts are found (deploy.py).
 """
-from __future__ import annotations
-
 from typing import NamedTuple
 
 NEWCOMER, LONGER_LEASE, UNINFORMED_HEIRS = LIMITS = ("newcomer", "longer-lease", "uninformed-heirs")

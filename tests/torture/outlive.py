@@ -2,15 +2,13 @@
 
 Not here: the settings of the candidates (world.py).
 """
-from __future__ import annotations
-
 import json
 import math
 import random
 import threading
 import time
 from collections.abc import Iterator
-from typing import Any, Optional
+from typing import Any
 
 from support.overlap import boottime
 from torture.deploy import STORIES
@@ -26,7 +24,7 @@ WITH_OUTLIVE = (*4 * ("outlive",), "net-server", "net-peers", "stop", "kill", "c
                 "net-cut", "starve", "wall", *STORIES)
 
 
-def needs_outlive(world: Any) -> Optional[str]:
+def needs_outlive(world: Any) -> str | None:
     return None if world.options.outlive else "the candidates need --outlive"
 
 

@@ -3,8 +3,6 @@
 
 Usage: package.py FILE tasks|threads GROUP     settings come from the environment
 """
-from __future__ import annotations
-
 import asyncio
 import random
 import signal

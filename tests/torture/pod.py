@@ -5,8 +5,6 @@ the kubelet.
 Usage: pod.py FILE LEASEHOLD GROUP [OPTIONS]     OPTIONS: of leasehold sidecar
        pod.py --program FILE URL [SECONDS]       the program alone; each step takes as long, or a random time
 """
-from __future__ import annotations
-
 import ctypes
 import json
 import random
@@ -17,7 +15,6 @@ import sys
 import time
 import urllib.request
 from types import FrameType
-from typing import Optional
 
 from stamping import boottime_ns, work
 
@@ -40,7 +37,7 @@ def step(path: str, url: str, seconds: float) -> bool:
     return True
 
 
-def program(path: str, url: str, seconds: Optional[float]) -> None:
+def program(path: str, url: str, seconds: float | None) -> None:
     while True:
         if not step(path, url, seconds or random.uniform(*STEP_S)):
             time.sleep(0.05)
@@ -60,7 +57,7 @@ def pod(path: str, leasehold: str, group: str, options: list[str]) -> None:
     running: dict[str, subprocess.Popen[bytes]] = {}
     asked: list[int] = []
 
-    def stop(number: int, _frame: Optional[FrameType]) -> None:
+    def stop(number: int, _frame: FrameType | None) -> None:
         asked.append(number)
     signal.signal(signal.SIGTERM, stop)
     while not asked:

@@ -2,8 +2,6 @@
 
 Not here: one slot instead of a plain lock, which is a kind of kinds.py.
 """
-from __future__ import annotations
-
 import random
 import signal
 import subprocess

@@ -1,6 +1,4 @@
 """How the workers of the torture in Python work: they stamp a file for a while, in the format of tests/e2e/stamp.h."""
-from __future__ import annotations
-
 import os
 import time
 

@@ -1,6 +1,4 @@
 """The tests that run.py starts in its virtual machine. They suspend the machine and change its units, so they run nowhere else."""
-from __future__ import annotations
-
 import os
 import pathlib
 import re

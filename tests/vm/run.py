@@ -2,8 +2,6 @@
 """Runs the tests of guest.py in a virtual machine with systemd and cgroup v2. Needs root on Debian for x86-64, but no KVM.
 
 The guest has no network: the server and all candidates run inside. Its first serial port is the console, and the tests write to the second."""
-from __future__ import annotations
-
 import argparse
 import os
 import pathlib

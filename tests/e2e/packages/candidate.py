@@ -1,7 +1,5 @@
 #!/usr/bin/env python3
 """A candidate for bindings.py that uses the Python package."""
-from __future__ import annotations
-
 import asyncio
 import logging
 import os

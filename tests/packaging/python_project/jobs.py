@@ -1,6 +1,4 @@
 """A program outside of the checkout. Two kinds of work run in daemon threads, and no block ends the service: the interpreter does."""
-from __future__ import annotations
-
 import datetime
 import logging
 import queue

@@ -1,6 +1,4 @@
 """Tests of the program, by the fixture that comes with the package."""
-from __future__ import annotations
-
 import asyncio
 import datetime
 import pickle

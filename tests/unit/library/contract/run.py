@@ -7,8 +7,6 @@
 
 tests/compat/programs.py starts this file of the last release with the same arguments.
 """
-from __future__ import annotations
-
 import argparse
 import contextlib
 import os
