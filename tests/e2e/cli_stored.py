@@ -1,7 +1,7 @@
 """Today's version takes over what releases have stored. tests/stored/ has their data, which scripts/record_stored.py has saved.
 
-Three things in that data belong to the time or the machine of the recording, and a test replaces them where it needs to: the start of a
-job's run, the lines that identify a local lock file, and the term that a request names.
+Four things in that data belong to the time or the machine of the recording, and a test replaces them where it needs to: the last renewal,
+the start of a job's run, the lines that identify a local lock file, and the term that a request names.
 
 No test has an upper limit of time. A stored lease of 5 s is awaited. One of 10 minutes outlasts the test, so only a proof can end it.
 """
@@ -86,6 +86,11 @@ class Upgrade(contextlib.ExitStack):
         notes, key = place_of_note(self.old, name)
         changed = {key: change(notes[key])}
         patch = {"metadata": {"annotations": changed}} if self.kind == "lease" else {"data": changed}
+        self.version = self.server.request("PATCH", self.path, patch, "application/merge-patch+json")["metadata"]["resourceVersion"]
+
+    def renew(self):
+        now = datetime.datetime.now(datetime.UTC).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
+        patch = {"spec": {"renewTime": now}} if self.kind == "lease" else {"data": {"leader.timestamp.g": now}}
         self.version = self.server.request("PATCH", self.path, patch, "application/merge-patch+json")["metadata"]["resourceVersion"]
 
     def move_runs(self, seconds_ago):
@@ -230,12 +235,19 @@ def test_a_request_ends_only_the_term_that_it_names(w):
     wait_for(lambda: w.note("term")["released"], a.tell)
 
 
+# ---- stops ----
+
 @stored("killed while stopping")
-def test_a_stop_counts_only_for_its_term(w):
+def test_status_shows_a_stop_while_its_lease_lasts(w):
+    w.renew()
     status = w.status()
     assert_has(status, holder="a", fencing_token=w.mark["token"])
     assert seconds_of(status["stopping_since"]) == seconds_of(note_of(w.old, "stop")["since"]), status
 
+
+@stored("killed while stopping")
+def test_the_next_term_removes_the_note_of_a_stop(w):
+    assert w.note("stop")["token"] == w.mark["token"], w.lock()
     w.leads(w.run("a", *w.local_lock()))
     assert w.note("stop") is None and "stopping_since" not in w.status(), w.lock()
 
