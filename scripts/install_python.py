@@ -1,5 +1,6 @@
 """Installs the Python of .python-version from conda-forge: `install_python.py FOLDER`. Debian's own Python runs this, see deps.sh."""
 import asyncio
+import os
 import pathlib
 import sys
 
@@ -15,3 +16,4 @@ async def install(folder: str) -> None:
 
 if __name__ == "__main__":
     asyncio.run(install(sys.argv[1]))
+    os._exit(0)  # rattler's threads can crash the interpreter while it shuts down
