@@ -72,9 +72,8 @@ set --
     -DCMAKE_C_FLAGS="${CFLAGS:-} -isystem =/usr/include/$multiarch -isystem =/usr/include"
 # Without -B, the compiler prefers its own C library to that of the sysroot. Clang must be told where the start files of gcc are.
 PKG_CONFIG_PATH='' PKG_CONFIG_LIBDIR=$archives/pkgconfig PKG_CONFIG_SYSROOT_DIR=$packages scripts/configure.sh release "$build" \
-    -DLEASEHOLD_TESTS=OFF -DLEASEHOLD_STATIC="$libraries" -DCMAKE_SYSROOT="$packages" \
-    -DCMAKE_C_COMPILER=clang-22 -DCMAKE_C_COMPILER_EXTERNAL_TOOLCHAIN=/usr \
-    -DCMAKE_EXE_LINKER_FLAGS="${LDFLAGS:-} -static-pie -B\"$archives\"" "$@"
+    -DLEASEHOLD_TESTS=OFF -DLEASEHOLD_STATIC="$libraries" -DCMAKE_SYSROOT="$packages" -DCMAKE_C_COMPILER=clang-22 \
+    -DCMAKE_EXE_LINKER_FLAGS="${LDFLAGS:-} -static-pie --gcc-toolchain=/usr -B\"$archives\"" "$@"
 rm -f "$build/leasehold" # the libraries of static-libs.sh may be older than it
 cmake --build "$build" -j "${JOBS:-$(nproc)}" --target leasehold-cli -- --quiet
 check_names
