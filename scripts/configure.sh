@@ -11,4 +11,4 @@ configure() { cmake --preset "$preset" -B "$folder" "$@" >"$folder.log" 2>&1; }
 
 mkdir -p "$(dirname "$folder")"
 # The cache remembers a compiler that was too old, whatever CC says now.
-configure "$@" || { rm -f "$folder/CMakeCache.txt" && configure "$@"; } || { sed -n '/^CMake Error/,$p' "$folder.log" >&2; exit 1; }
+configure "$@" || configure --fresh "$@" || { grep -v '^-- ' "$folder.log" >&2; exit 1; }
