@@ -43,7 +43,7 @@ def summary(folder: pathlib.Path, command: str, ci: str = "yes") -> tuple[int, l
 @pytest.mark.parametrize("command, passed, listed", [  # type: ignore[untyped-decorator]
     (f"{PYTEST} -k 'not tool'", 1, "cases.py::Cases::test_forced"),
     (f"{PYTEST} -k 'not tool' -n2", 1, "cases.py::Cases::test_forced"),
-    (f"{PYTEST} -k forced", 0, "cases.py::Cases::test_forced"),
+    (f"{PYTEST} -k test_forced", 0, "cases.py::Cases::test_forced"),
     (f"python3 {TESTS}/support/skips.py script 'needs root'", 0, "script"),
     (f"cc -I{TESTS} unit.c $(pkg-config --cflags --libs cmocka) && ./a.out", 1, "unit.c::forced"),
 ], ids=["pytest", "xdist", "nothing else", "script", "cmocka"])
