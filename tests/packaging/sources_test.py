@@ -68,7 +68,7 @@ class Sources(unittest.TestCase):
 
     def run_here(self, *command: str, flags: str = "") -> tuple[int, str, str]:
         done = subprocess.run([str(self.folder / command[0]), *command[1:]], capture_output=True, text=True,
-                              env={**os.environ, "XDG_CACHE_HOME": str(self.folder), "CFLAGS": "", "STATIC_CFLAGS": flags})
+                              env={**os.environ, "XDG_CACHE_HOME": str(self.folder), "CC": "gcc", "CFLAGS": "", "STATIC_CFLAGS": flags})
         return done.returncode, done.stdout, done.stderr
 
     def test_behind(self) -> None:
@@ -130,7 +130,8 @@ class Sources(unittest.TestCase):
         """The build takes the newest version. Its libraries are in the cache here, so that nothing is compiled."""
         self.pins.write_text(OLD)
         self.debian_has(OPENSSL.partition("\n\n")[2])
-        key = hashlib.sha256(NEW.encode() + (self.folder / "static-libs.sh").read_bytes()).hexdigest()[:16]
+        compiler = subprocess.check_output(["gcc", "--version"]).rstrip() + b" "
+        key = hashlib.sha256(NEW.encode() + (self.folder / "static-libs.sh").read_bytes() + compiler).hexdigest()[:16]
         machine = subprocess.run(["dpkg", "--print-architecture"], check=True, capture_output=True, text=True).stdout.strip()
         built = self.folder / "leasehold/static" / f"{machine}-{key}"
         (built / "lib").mkdir(parents=True)
