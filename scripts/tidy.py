@@ -48,7 +48,8 @@ def main() -> int:
     depth = ["-Xclang", "-analyzer-config", "-Xclang", f"max-nodes={int(sys.argv[2])}"]
     clean = build / "tidy"
     clean.mkdir(exist_ok=True)
-    rules = pathlib.Path(".clang-tidy").read_bytes() + subprocess.run(["clang-tidy-22", "--version"], capture_output=True, check=True).stdout
+    rules = b"".join(pathlib.Path(name).read_bytes() for name in (".clang-tidy", "tests/.clang-tidy"))
+    rules += subprocess.run(["clang-tidy-22", "--version"], capture_output=True, check=True).stdout
     flags = flags_of(build)
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         found = pool.map(lambda file: look(file, flags_for(file, flags) + depth, clean, rules), files)

@@ -103,13 +103,14 @@ static void remove_stale(const char *parent)
 
     if (!directory)
         return;
-    while ((entry = readdir(directory))) {
+    int parent_fd = dirfd(directory);
+    while (parent_fd >= 0 && (entry = readdir(directory))) {
         if (strncmp(entry->d_name, CGROUP_PREFIX, strlen(CGROUP_PREFIX)) != 0)
             continue;
-        int fd = openat(dirfd(directory), entry->d_name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+        int fd = openat(parent_fd, entry->d_name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
         if (fd < 0)
             continue;
-        if (flock(fd, LOCK_EX | LOCK_NB) == 0 && unlinkat(dirfd(directory), entry->d_name, AT_REMOVEDIR) != 0 && has_event(fd, "frozen 1"))
+        if (flock(fd, LOCK_EX | LOCK_NB) == 0 && unlinkat(parent_fd, entry->d_name, AT_REMOVEDIR) != 0 && has_event(fd, "frozen 1"))
             write_file(fd, "cgroup.kill", "1"); /* frozen work: if it were thawed, it would continue beside another leader */
         close(fd);
     }

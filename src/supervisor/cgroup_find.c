@@ -101,7 +101,7 @@ int cgroup_find_process(const char *directory, pid_t *ret_pid)
     if (fd < 0)
         return -1;
     enum found found = find(fd, ret_pid);
-    if (errno == ENOENT) /* a folder without cgroup.events */
+    if (found == FAILED && errno == ENOENT) /* a folder without cgroup.events */
         errno = ENOTSUP;
     fd_close(fd);
     return found == FAILED ? -1 : found == OTHERS;
