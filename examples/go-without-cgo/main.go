@@ -2,7 +2,7 @@
 //
 // It starts the command leasehold, which must be on PATH. While this replica leads, leasehold runs the program a second time for the work. It ends
 // that process before another replica can lead, even if the work hangs or leasehold itself is killed. After SIGTERM the work has 25 s to end, see
-// --drain-timeout. Settings come from variables such as LEASEHOLD_LEASE_DURATION.
+// --drain-timeout. Settings come from variables such as LEASEHOLD_NAMESPACE.
 package main
 
 import (

@@ -202,7 +202,8 @@ static void report_warning(leasehold_group *g, const struct election_update *u)
                  u->rewritten, kind, space, name);
         break;
     case ELECTION_WARNING_TOO_SLOW:
-        snprintf(text, sizeof text, "no term can begin: the API server answers too slowly for lease-duration %s; raise that option", lease);
+        setting_duration_text(election_settings(e)->renew_deadline_ns, wait);
+        snprintf(text, sizeof text, "no term can begin: the API server answers too slowly for renew-deadline %s; raise that option", wait);
         break;
     case ELECTION_WARNING_LENGTHENED:
         snprintf(text, sizeof text, "the API server was slow or failed: the lease is %s instead of %s until it is quick", recorded, lease);

@@ -186,16 +186,23 @@ static struct election_settings unchecked_with_lease(const leasehold_options *o,
     return s;
 }
 
+/* Returns the chosen lease, or else the default before it grows with the time to stop. */
+static int64_t usual_lease_ns(const leasehold_options *o)
+{
+    struct election_settings s = unchecked_with_lease(o, options_number(o, SETTING_LEASE_DURATION));
+    return stop_time_lease_for_deadline(o, &s);
+}
+
 static struct election_settings unchecked(const leasehold_options *o)
 {
-    return unchecked_with_lease(o, options_number(o, SETTING_LEASE_DURATION));
+    return unchecked_with_lease(o, usual_lease_ns(o));
 }
 
 static struct election_settings without_stop_timeout(const leasehold_options *o)
 {
     leasehold_options without = *o;
     without.values[SETTING_STOP_TIMEOUT] = (struct setting_value){ .text = NULL };
-    return unchecked(&without);
+    return unchecked_with_lease(&without, usual_lease_ns(o));
 }
 
 /* Returns the same as unchecked(), but a default lease has grown with the time to stop. */
@@ -260,6 +267,21 @@ static void advise_lease(const leasehold_options *o, char message[MESSAGE_MAX])
         append_text(message, MESSAGE_MAX, " (lease-duration %ds is enough)", advice.seconds);
 }
 
+/* ---- advice for a long renew deadline ---- */
+
+/* Names the setting that keeps the lease from following a chosen renew deadline. */
+static void advise_following(const leasehold_options *o, const struct election_settings_problem *problem, char message[MESSAGE_MAX])
+{
+    bool lease_is_short = problem->error == ELECTION_SETTINGS_LEASE_OVER_DEADLINE || problem->error == ELECTION_SETTINGS_NO_TIME_TO_STOP;
+    if (!lease_is_short || !o->values[SETTING_RENEW_DEADLINE].text || stop_time_peers_limit_lease(o))
+        return;
+
+    if (o->values[SETTING_LEASE_DURATION].text)
+        append_text(message, MESSAGE_MAX, "; leave out lease-duration, since its default follows renew-deadline");
+    else if (options_number(o, SETTING_OUTLIVE) > 0)
+        append_text(message, MESSAGE_MAX, "; raise outlive, which limits the lease");
+}
+
 /* ---- the whole ---- */
 
 static int read_election(const leasehold_options *o, bool advises, struct election_settings *ret, char message[MESSAGE_MAX])
@@ -274,6 +296,8 @@ static int read_election(const leasehold_options *o, bool advises, struct electi
         explain(&s, &problem, message);
         if (advises && stop_timeout_is_too_long(o, &problem))
             advise_lease(o, message);
+        else if (advises)
+            advise_following(o, &problem, message);
         return LEASEHOLD_ERR_SETTINGS;
     }
     if (read_outlive(o, &s, message) < 0)

@@ -1,4 +1,4 @@
-/* Searches for a lease duration to advise.
+/* Searches for a lease duration to advise, or for a renew deadline that the lease follows.
  *
  * Here: which durations are tried, and the condition that the advice must state. Not here: what makes a lease long enough. */
 #ifndef LEASEHOLD_SETTINGS_LEASE_SEARCH_H

@@ -61,12 +61,13 @@ static void take_hints(leasehold_options *o, const leasehold_options *from)
             o->locks.former[i] = from->locks.former[i];
 }
 
-/* If a lease duration or a stop timeout is set, derives the defaults that follow from it. */
+/* If a lease duration, a renew deadline or a stop timeout is set, derives the defaults that follow from it. */
 static void derive(leasehold_options *o)
 {
     struct election_settings s;
     o->lease_duration[0] = o->renew_deadline[0] = o->retry_period[0] = '\0';
-    bool has_other_defaults = o->values[SETTING_LEASE_DURATION].text || o->values[SETTING_STOP_TIMEOUT].text;
+    bool has_other_defaults =
+        o->values[SETTING_LEASE_DURATION].text || o->values[SETTING_RENEW_DEADLINE].text || o->values[SETTING_STOP_TIMEOUT].text;
     if (!has_other_defaults || !options_try_election(o, &s))
         return;
     setting_duration_text(s.lease_duration_ns, o->lease_duration);

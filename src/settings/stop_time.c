@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "base/append.h"
 #include "base/time.h"
 #include "wire/dialect.h"
 
@@ -24,6 +25,22 @@ static int64_t longest_lease_ns(const leasehold_options *o)
 {
     int64_t outlive_ns = options_number(o, SETTING_OUTLIVE), valid_ns = settings_table[SETTING_LEASE_DURATION].most;
     return outlive_ns > 0 ? time_min(outlive_ns, valid_ns) : valid_ns;
+}
+
+int64_t stop_time_lease_for_deadline(const leasehold_options *o, const struct election_settings *s)
+{
+    if (!o->values[SETTING_RENEW_DEADLINE].text || o->values[SETTING_LEASE_DURATION].text || stop_time_peers_limit_lease(o))
+        return s->lease_duration_ns;
+
+    /* What a stop-timeout needs beyond the usual time is left to stop_time_fit(), if that lets this lease grow. */
+    int64_t chosen_ns = options_number(o, SETTING_STOP_TIMEOUT), usual_ns = ELECTION_STOP_TIMEOUT_USUAL_S * NS_PER_S;
+    bool fits_chosen = chosen_ns > 0 && (chosen_ns < usual_ns || o->traits.keeps_lease);
+    int64_t wanted_ns = fits_chosen ? chosen_ns : usual_ns, longest_ns = longest_lease_ns(o);
+
+    struct election_settings longer = *s;
+    while (election_settings_kill_ns(&longer) - s->renew_deadline_ns < wanted_ns && longer.lease_duration_ns + NS_PER_S <= longest_ns)
+        longer.judged_lease_ns = longer.lease_duration_ns += NS_PER_S;
+    return longer.lease_duration_ns;
 }
 
 struct election_settings stop_time_fit(const leasehold_options *o, const struct election_settings *usual)
@@ -70,7 +87,7 @@ bool stop_time_warning(const leasehold_options *o, const struct election_setting
     return true;
 }
 
-void stop_time_failover_text(const leasehold_options *o, const struct election_settings *s, char ret[MESSAGE_MAX])
+void stop_time_failover_text(const leasehold_options *o, const struct election_settings *s, bool advises, char ret[MESSAGE_MAX])
 {
     char lease[SETTING_DURATION_MAX], stop[SETTING_DURATION_MAX], usual[SETTING_DURATION_MAX];
     int64_t stop_ns = o->values[SETTING_STOP_TIMEOUT].text ? s->stop_timeout_ns : time_min(left_ns(s), o->traits.drain_ns);
@@ -78,11 +95,11 @@ void stop_time_failover_text(const leasehold_options *o, const struct election_s
     setting_duration_text(stop_ns / TENTH * TENTH, stop);
     setting_duration_text(election_settings_usual_lease_ns(s), usual);
 
-    if (s->grown_lease_ns > 0)
-        snprintf(ret, MESSAGE_MAX,
-                 "failover from a lost node takes %s, since the worker gets %s to stop in an API outage; --stop-timeout=%ds shortens it "
-                 "to %s",
-                 lease, stop, ELECTION_STOP_TIMEOUT_USUAL_S, usual);
-    else
-        snprintf(ret, MESSAGE_MAX, "failover from a lost node takes %s; a lower --lease-duration shortens it", lease);
+    snprintf(ret, MESSAGE_MAX, "failover from a lost node takes %s", lease);
+    if (s->grown_lease_ns == 0)
+        return;
+    append_text(ret, MESSAGE_MAX, ", since the worker gets %s to stop in an API outage", stop);
+    if (advises)
+        append_text(ret, MESSAGE_MAX, "; --stop-timeout=%ds shortens it to %s, but an outage then kills a worker that needs longer to stop",
+                    ELECTION_STOP_TIMEOUT_USUAL_S, usual);
 }

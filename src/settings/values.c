@@ -66,7 +66,7 @@ const struct dialect *options_dialect(const leasehold_options *o)
 const char *leasehold_options_get(const leasehold_options *o, const char *name)
 {
     const struct setting *setting = name ? setting_find(name) : NULL;
-    /* Only programs see the lease that has grown with stop-timeout: options_election() begins with the one that has not. */
+    /* Only programs see the lease that follows other settings: options_election() begins with that of the table. */
     if (o && setting == &settings_table[SETTING_LEASE_DURATION] && !o->values[SETTING_LEASE_DURATION].text && o->lease_duration[0])
         return o->lease_duration;
     return setting ? options_value(o, (enum setting_id)(setting - settings_table)) : NULL;

@@ -151,7 +151,7 @@ static bool is_too_long(const struct status_server *p, int64_t step_ns, char mes
     setting_duration_text(step_ns, asked);
     setting_duration_text(longest_ns / tenth_ns * tenth_ns, longest);
     if (p->grants)
-        snprintf(message, MESSAGE_MAX, "/leader?for=%s is too long: request less than %s, or raise --lease-duration", asked, longest);
+        snprintf(message, MESSAGE_MAX, "/leader?for=%s is too long: request less than %s, or raise --renew-deadline", asked, longest);
     else
         snprintf(message, MESSAGE_MAX, "/leader?for=%s is too long: `run` promises no time; use `leasehold sidecar`", asked);
     return true;

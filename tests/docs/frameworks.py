@@ -309,7 +309,7 @@ class Eventlet(Application):
 
     def test_asyncio(self) -> None:
         self.group = "mails"
-        self.write("main.py", self.PATCH + recipe("basicConfig").replace("lease_duration=30", ""))
+        self.write("main.py", self.PATCH + recipe("basicConfig"))
         self.whole_life("main.py")
 
     def test_patch_after_the_import(self) -> None:

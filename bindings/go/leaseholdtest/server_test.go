@@ -101,7 +101,7 @@ func TestConfig(t *testing.T) {
 	if group, err := service.Campaign("reports"); err != nil || group.Identity != "me" {
 		t.Error(group, err)
 	}
-	_, err := leasehold.Open(leasehold.Config{RenewDeadline: 90 * time.Second, RetryPeriod: time.Second})
+	_, err := leasehold.Open(leasehold.Config{LeaseDuration: time.Minute, RenewDeadline: 90 * time.Second, RetryPeriod: time.Second})
 	if !errors.Is(err, leasehold.ErrSettings) || !strings.Contains(err.Error(), "1m30s") {
 		t.Error(err)
 	}

@@ -14,6 +14,7 @@
 #include "base/time.h"
 #include "cli/doctor/doctor.h"
 #include "settings/lease_search.h"
+#include "settings/stop_time.h"
 #include "supervisor/user.h"
 
 _Static_assert((int)DOCTOR_GROUPS_MAX >= (int)ONE_OF_MAX, "doctor examines all groups of --one-of");
@@ -121,17 +122,18 @@ void doctor_run_read(struct doctor_run *run, const char *group)
 }
 
 struct latency_goal {
-    const struct arguments *arguments; /* its options are a copy, in which each try sets the lease */
+    const struct arguments *arguments; /* its options are a copy, in which each try sets `raised` */
+    enum setting_id raised;
     const struct doctor_latency *latency;
 };
 
-static bool fits_latency(const void *user, int64_t lease_ns)
+static bool fits_latency(const void *user, int64_t duration_ns)
 {
     const struct latency_goal *goal = user;
     char ignored[FLAGS_MESSAGE_MAX];
     struct run_config c = { .options = NULL };
-    bool is_accepted = options_set_duration(goal->arguments->options, SETTING_LEASE_DURATION, lease_ns) == 0 &&
-                       read_config(goal->arguments, &c, ignored) == 0;
+    bool is_accepted =
+        options_set_duration(goal->arguments->options, goal->raised, duration_ns) == 0 && read_config(goal->arguments, &c, ignored) == 0;
     bool fits = is_accepted && doctor_latency_fits(goal->latency, &c.election);
     run_config_free(&c);
     return fits;
@@ -139,35 +141,35 @@ static bool fits_latency(const void *user, int64_t lease_ns)
 
 void doctor_run_advise(const struct doctor_run *run, const struct doctor_latency *l, char ret[DOCTOR_TEXT_MAX])
 {
-    static const enum setting_id defaults[] = { SETTING_RENEW_DEADLINE, SETTING_RENEW_INTERVAL, SETTING_RETRY_PERIOD, SETTING_JITTER };
+    static const enum setting_id timings[] = { SETTING_LEASE_DURATION, SETTING_RENEW_DEADLINE, SETTING_RENEW_INTERVAL, SETTING_RETRY_PERIOD,
+                                               SETTING_JITTER };
     char removed[DOCTOR_TEXT_MAX / 2] = "";
     struct arguments a = run->arguments;
 
+    /* The default lease follows the renew deadline, and keeps the worker's time to stop. Beside other electors, only a chosen one is
+     * longer. */
+    bool lease_follows = !stop_time_peers_limit_lease(a.options);
+    enum setting_id raised = lease_follows ? SETTING_RENEW_DEADLINE : SETTING_LEASE_DURATION;
     snprintf(ret, DOCTOR_TEXT_MAX,
-             "a longer lease-duration alone does not help: check the server's load, and whether peer-lease or outlive limits the lease");
+             "a longer %s alone does not help: check the server's load, and whether peer-lease or outlive limits the lease",
+             settings_table[raised].name);
     if (run->error || !(a.options = leasehold_options_copy(a.options)))
         return;
-    for (size_t i = 0; i < sizeof defaults / sizeof *defaults; i++)
-        if (a.options->values[defaults[i]].text && leasehold_options_set(a.options, settings_table[defaults[i]].name, NULL) == 0)
-            append_item(removed, sizeof removed, settings_table[defaults[i]].name);
-
-    /* A chosen lease does not grow, so the worker would lose its time to stop. */
-    char stop[SETTING_DURATION_MAX] = "";
-    if (run->config.election.grown_lease_ns && !a.options->values[SETTING_STOP_TIMEOUT].text) {
-        setting_duration_text(time_min(run->config.supervisor.drain_timeout_ns, run->config.election.stop_timeout_ns), stop);
-        leasehold_options_set(a.options, settings_table[SETTING_STOP_TIMEOUT].name, stop);
+    for (size_t i = 0; i < sizeof timings / sizeof *timings; i++) {
+        const char *name = settings_table[timings[i]].name;
+        if (timings[i] != raised && a.options->values[timings[i]].text && leasehold_options_set(a.options, name, NULL) == 0)
+            append_item(removed, sizeof removed, name);
     }
 
-    struct latency_goal goal = { .arguments = &a, .latency = l };
-    struct lease_search search = {
-        .least_s = run->config.election.lease_duration_ns / NS_PER_S, .steps = LEASE_STEPS_GROWING, .is_enough = fits_latency, .user = &goal
-    };
+    const struct election_settings *now = &run->config.election;
+    int64_t least_ns =
+        lease_follows ? time_max(now->renew_deadline_ns, election_settings_default().renew_deadline_ns) : now->lease_duration_ns;
+    struct latency_goal goal = { .arguments = &a, .raised = raised, .latency = l };
+    struct lease_search search = { .least_s = least_ns / NS_PER_S, .steps = LEASE_STEPS_GROWING, .is_enough = fits_latency, .user = &goal };
     struct lease_advice advice = lease_search_run(a.options, &search);
     if (advice.seconds > 0) {
-        snprintf(ret, DOCTOR_TEXT_MAX, "%s%sset lease-duration to %ds", advice.condition ? advice.condition : "",
-                 advice.condition ? ", " : "", advice.seconds);
-        if (stop[0])
-            append_text(ret, DOCTOR_TEXT_MAX, " and stop-timeout to %s", stop);
+        snprintf(ret, DOCTOR_TEXT_MAX, "%s%sset %s to %ds", advice.condition ? advice.condition : "", advice.condition ? ", " : "",
+                 settings_table[raised].name, advice.seconds);
         if (removed[0])
             append_text(ret, DOCTOR_TEXT_MAX, ", and leave out %s", removed);
     }

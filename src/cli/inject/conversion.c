@@ -5,6 +5,7 @@
 #include "base/time.h"
 #include "cli/options/flags_rules.h"
 #include "cli/output/log.h"
+#include "inject/running.h"
 #include "inject/tree.h"
 #include "settings/locks.h"
 #include "settings/stop_time.h"
@@ -55,6 +56,12 @@ static void print_rule(void *context, bool is_error, const char *message)
         cli_log(call->arguments->command->name, "%s", message);
 }
 
+/* False for an update of a converted workload. */
+static bool is_first_conversion(const struct conversion *c)
+{
+    return !c->result.was_wrapped && !running_is_wrapped(c->request.running.workload);
+}
+
 static bool read_config(const struct call *call, const struct arguments *a, struct conversion *c, struct inject_needs *needs)
 {
     struct run_config config;
@@ -62,7 +69,7 @@ static bool read_config(const struct call *call, const struct arguments *a, stru
     bool is_valid = run_config_read(a, &config, message) == 0;
     if (is_valid) {
         derive_needs(&config, a, call->release, needs);
-        stop_time_failover_text(config.options, &config.election, c->failover);
+        stop_time_failover_text(config.options, &config.election, is_first_conversion(c), c->failover);
         stop_time_warning(config.options, &config.election, c->short_stop);
     } else {
         cli_log(call->arguments->command->name, "%s", message);

@@ -236,8 +236,8 @@ static void print_sources(const struct command *command)
                "the Pod. Those that cannot work there are not listed.\n");
         return;
     }
-    printf("\nYou can also set each %s in the --config file (lease-duration = 15s),\n"
-           "or by a variable (LEASEHOLD_LEASE_DURATION). Durations have a unit: 15s, 500ms,\n1m30s.\n",
+    printf("\nYou can also set each %s in the --config file (namespace = billing),\n"
+           "or by a variable (LEASEHOLD_NAMESPACE). Durations have a unit: 15s, 500ms,\n1m30s.\n",
            command->traits & COMMAND_RUNS_LONG ? "option" : "setting");
 
     int column = 0;

@@ -130,6 +130,10 @@ static bool prolong_term(struct run_config *c, char message[FLAGS_MESSAGE_MAX])
         { SETTING_STOP_TIMEOUT, time_min(c->election.stop_timeout_ns, SUPERVISOR_FREEZE_LEAD_NS) },
     };
 
+    /* A lease that follows the renew deadline would shrink with the stop timeout. */
+    bool lease_follows = c->election.lease_duration_ns != options_number(c->options, SETTING_LEASE_DURATION);
+    if (lease_follows && options_set_duration(c->options, SETTING_LEASE_DURATION, c->election.lease_duration_ns) < 0)
+        return flags_error(message, "out of memory");
     for (size_t i = 0; i < sizeof durations / sizeof *durations; i++)
         if (options_set_duration(c->options, durations[i].id, durations[i].ns) < 0)
             return flags_error(message, "out of memory");

@@ -341,12 +341,14 @@ static bool advice_for(const char *words, int latency_ms, char ret[DOCTOR_TEXT_M
 /* Returns whether there was advice to follow. */
 static bool follow_advice(int lease_s, const char *timing, const char *others, int latency_ms)
 {
-    static const char set[] = "set lease-duration to ";
-    char words[256], name[32] = "", advice[DOCTOR_TEXT_MAX], next[DOCTOR_TEXT_MAX];
+    bool has_peers = strstr(others, "--peer-lease") || strstr(others, "--lock=configmap");
+    const char *raised = has_peers ? "lease-duration" : "renew-deadline";
+    char words[256], set[32], name[32] = "", advice[DOCTOR_TEXT_MAX], next[DOCTOR_TEXT_MAX];
     snprintf(words, sizeof words, "--lease-duration=%ds %s %s", lease_s, timing, others);
     if (!advice_for(words, latency_ms, advice) || !advice[0])
         return false;
 
+    snprintf(set, sizeof set, "set %s to ", raised);
     const char *value = strstr(advice, set);
     bool is_limited = strstr(others, "--peer-lease") || strstr(others, "--outlive=30s");
     if (!value) {
@@ -357,7 +359,8 @@ static bool follow_advice(int lease_s, const char *timing, const char *others, i
     assert_int_equal(strstr(advice, "unless Camel") != NULL, strcmp(others, "--lock=configmap") == 0);
 
     (void)sscanf(timing, "--%31[^=]", name);
-    snprintf(words, sizeof words, "--lease-duration=%lds %s %s", strtol(value + strlen(set), NULL, 10), strstr(advice, name) ? "" : timing,
+    assert_int_equal(strstr(advice, "leave out lease-duration") != NULL, !has_peers);
+    snprintf(words, sizeof words, "--%s=%lds %s %s", raised, strtol(value + strlen(set), NULL, 10), strstr(advice, name) ? "" : timing,
              others);
     if (!advice_for(words, latency_ms, next) || next[0])
         fail_msg("%s at %d ms is rejected, or gets more advice: %s", words, latency_ms, next);

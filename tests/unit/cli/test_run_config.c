@@ -41,6 +41,32 @@ static int read_words(const char *words)
     return run_config_read(&a, &c, message);
 }
 
+static void a_longer_renew_deadline_keeps_the_time_to_stop(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *words;
+        int64_t lease_s, to_stop_s;
+    } rows[] = {
+        { "g --renew-deadline=12s", 39, 25 },
+        { "g --renew-deadline=40s", 68, 25 },
+        { "g --renew-deadline=40s --stop-timeout=4s", 46, 4 },
+        { "g --renew-deadline=40s --cleanup=true --cleanup-timeout=10s", 78, 25 },
+        { "g --renew-deadline=40s --once-every=1h", 46, 4 },
+        { "g --renew-deadline=40s --once-every=1h --stop-timeout=14s", 56, 14 },
+        { "g --renew-deadline=40s --on-outage=pause", 46, 0 },
+        { "g --on-outage=pause", 15, 0 },
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        if (read_words(rows[i].words) != 0)
+            fail_msg("%s: %s", rows[i].words, message);
+        int64_t to_stop_ns = election_settings_kill_ns(&c.election) - election_settings_term_ns(&c.election);
+        if (c.election.lease_duration_ns != rows[i].lease_s * NS_PER_S || to_stop_ns / NS_PER_S != rows[i].to_stop_s)
+            fail_msg("%s gives %lld s, and %lld ms to stop", rows[i].words, (long long)(c.election.lease_duration_ns / NS_PER_S),
+                     (long long)(to_stop_ns / NS_PER_MS));
+    }
+}
+
 static void one_group_has_the_defaults(void **state)
 {
     (void)state;
@@ -263,6 +289,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(one_group_has_the_defaults, forget),
+        cmocka_unit_test_teardown(a_longer_renew_deadline_keeps_the_time_to_stop, forget),
         cmocka_unit_test_teardown(the_work_is_killed_in_time_for_the_cleanup, forget),
         cmocka_unit_test_teardown(the_default_lease_grows_with_the_time_to_stop, forget),
         cmocka_unit_test_teardown(slots_need_the_base_group_unless_it_has_the_same_lock, forget),

@@ -129,7 +129,7 @@ static void a_request_that_expires_in_the_queue_says_so(void **state)
     start_put(&last, "/hang", S);
     client_finish(&client, &last);
     assert_int_equal(last.outcome, TRANSPORT_NOT_SENT);
-    assert_non_null(strstr(last.message, "PUT waited too long in the queue of this process: raise the lease duration"));
+    assert_non_null(strstr(last.message, "PUT waited too long in the queue of this process: raise renew-deadline"));
     probe_clear(&last);
     for (unsigned i = 0; i < WRITES; i++)
         probe_clear(&writes[i]);

@@ -135,7 +135,9 @@ static void bad_groups_are_refused(void **state)
     leasehold_options_set(o, "renew-deadline", "10s");
     assert_int_equal(leasehold_group_open(NULL, w->s, "g", LEASEHOLD_CANDIDATE, o), LEASEHOLD_ERR_SETTINGS);
     leasehold_service_error(w->s, error, sizeof error);
-    assert_string_equal(error, "lease-duration 9s must be longer than renew-deadline 10s");
+    assert_string_equal(
+        error,
+        "lease-duration 9s must be longer than renew-deadline 10s; leave out lease-duration, since its default follows renew-deadline");
     leasehold_options_unref(o);
     script_nothing(w);
     assert_int_equal(leasehold_service_stop(w->s), 0);

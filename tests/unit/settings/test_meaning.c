@@ -157,19 +157,30 @@ static char *read_page(const char *path)
     return text;
 }
 
+static struct meaning meaning_with_deadline(enum candidate candidate, const char *renew_deadline)
+{
+    leasehold_options *o = leasehold_options_new();
+    struct election_settings s;
+    o->traits.kills_work = candidate == RUN;
+    o->traits.drain_ns = candidate == RUN ? ELECTION_DRAIN_USUAL_S * 1000 * MS : 0;
+    assert_int_equal(leasehold_options_set(o, "renew-deadline", renew_deadline), 0);
+    assert_true(options_try_election(o, &s));
+    leasehold_options_unref(o);
+    return meaning_of(&s, 0, true);
+}
+
 static void the_manual_has_the_same_figures(void **state)
 {
-    static const char *const leases[] = { "5s", "15s", "60s" };
+    static const char *const deadlines[] = { "10s", "40s", "2m" };
     char *page = read_page(DEADLINES_PAGE);
     (void)state;
-    for (size_t i = 0; i < sizeof leases / sizeof leases[0]; i++) {
-        const struct election_settings of_run = settings_of(RUN, leases[i], "lease"), of_library = settings_of(LIBRARY, leases[i], "lease");
-        const struct meaning run = meaning_of(&of_run, 0, true), library = meaning_of(&of_library, 0, true);
-        assert_int_equal(run.crash_ns, library.crash_ns); /* the table has one figure for both */
+    for (size_t i = 0; i < sizeof deadlines / sizeof deadlines[0]; i++) {
+        const struct meaning run = meaning_with_deadline(RUN, deadlines[i]), library = meaning_with_deadline(LIBRARY, deadlines[i]);
 
         char row[160];
-        snprintf(row, sizeof row, "| %s | %.1f s (%.1f s) | %.0f s | %.2g (%.2g) |\n", leases[i], (double)run.harmless_ns / 1e9,
-                 (double)library.harmless_ns / 1e9, (double)run.crash_ns / 1e9, run.renewals, library.renewals);
+        snprintf(row, sizeof row, "| %s | %.1f s (%.1f s) | %.0f s (%.0f s) | %.2g (%.2g) |\n", deadlines[i], (double)run.harmless_ns / 1e9,
+                 (double)library.harmless_ns / 1e9, (double)run.crash_ns / 1e9, (double)library.crash_ns / 1e9, run.renewals,
+                 library.renewals);
         if (!strstr(page, row))
             fail_msg("docs/reference/deadlines.md needs this row: %s", row);
     }

@@ -150,6 +150,8 @@ static void contradicts(const char *text, const char *sentence)
     leasehold_options_unref(o);
 }
 
+#define FOLLOWS "; leave out lease-duration, since its default follows renew-deadline"
+
 static void the_inequalities_are_told_in_numbers(void **state)
 {
     (void)state;
@@ -157,13 +159,16 @@ static void the_inequalities_are_told_in_numbers(void **state)
     contradicts("lease-duration = 15s\nrenew-deadline = 14s\nstop-timeout = 1s",
                 "renew-deadline 14s leaves 0.2s to stop the work, but stop-timeout is 1s: with lease-duration 15s it may be at most 13.2s"
                 " (lease-duration 20s is enough)");
-    contradicts("renew-deadline = 14.3s", "renew-deadline 14.3s leaves no time to stop the work before the lease expires: with "
-                                          "lease-duration 15s it must be less than 14.2s");
+    contradicts("renew-deadline = 14.3s\npeer-lease = 15s",
+                "renew-deadline 14.3s leaves no time to stop the work before the lease expires: with "
+                "lease-duration 15s it must be less than 13.7s");
+    contradicts("renew-deadline = 40s\noutlive = 30s\noutlive-key-file = k",
+                "lease-duration 30s must be longer than renew-deadline 40s; raise outlive, which limits the lease");
     contradicts("lease-duration = 2s\nrenew-deadline = 1s\nretry-period = 100ms\nkill-margin = 1990ms",
-                "lease-duration 2s leaves no time to work: clock-rate-error, kill-margin and stop-timeout take all of it");
+                "lease-duration 2s leaves no time to work: clock-rate-error, kill-margin and stop-timeout take all of it" FOLLOWS);
     contradicts("lease-duration = 15500ms", "lease-duration is 15.5s, but a Lease records whole seconds: write 2s to 24h");
     contradicts("lease-duration = 1s", "lease-duration is 1s, but a Lease records whole seconds: write 2s to 24h");
-    contradicts("lease-duration = 10s\nrenew-deadline = 10s", "lease-duration 10s must be longer than renew-deadline 10s");
+    contradicts("lease-duration = 10s\nrenew-deadline = 10s", "lease-duration 10s must be longer than renew-deadline 10s" FOLLOWS);
     contradicts("retry-period = 9s", "renew-deadline 10s must be longer than retry-period 9s times jitter 1.20, that is 10.8s");
     contradicts("renew-interval = 10s",
                 "renew-interval 10s leaves no time for two more tries before renew-deadline 10s: it must be shorter");

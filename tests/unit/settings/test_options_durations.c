@@ -109,6 +109,45 @@ static void the_default_lease_grows_with_the_stop_timeout(void **state)
     leasehold_options_unref(o);
 }
 
+static void the_default_lease_follows_the_renew_deadline(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *text;
+        int64_t lease_s, stop_ms;
+    } rows[] = {
+        { "renew-deadline = 10.3s", 16, 4000 },
+        { "renew-deadline = 14s", 19, 4000 },
+        { "renew-deadline = 40s", 46, 4000 },
+        { "renew-deadline = 40s\nstop-timeout = 1s", 43, 1000 },
+        { "renew-deadline = 40s\nstop-timeout = 25s", 67, 25000 },
+        { "renew-deadline = 40s\nkill-margin = 3s", 48, 4000 },
+        { "renew-deadline = 12h", 44078, 4000 },
+        { "renew-deadline = 40s\noutlive = 1m\noutlive-key-file = k", 46, 4000 },
+        /* These fit into the lease that they have. */
+        { "renew-deadline = 5s", 15, 4000 },
+        { "renew-deadline = 10.2s", 15, 4000 },
+        { "renew-deadline = 13s\nstop-timeout = 1s", 15, 1000 },
+        /* These leases must not grow. */
+        { "renew-deadline = 12s\nlease-duration = 15s", 15, 2202 },
+        { "renew-deadline = 12s\npeer-lease = 15s", 15, 1712 },
+        { "renew-deadline = 17s\nlock = configmap", 20, 1612 },
+        { "renew-deadline = 12s\noutlive = 15s\noutlive-key-file = k", 15, 2202 },
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        struct election_settings s = settle(rows[i].text);
+        if (s.lease_duration_ns != rows[i].lease_s * 1000 * MS || s.stop_timeout_ns / MS != rows[i].stop_ms)
+            fail_msg("\"%s\" gives %lld and %lld ms", rows[i].text, (long long)(s.lease_duration_ns / MS),
+                     (long long)(s.stop_timeout_ns / MS));
+    }
+    assert_int_equal(settle_with_cleanup("renew-deadline = 40s", 10000).stop_timeout_ns, 4000 * MS);
+
+    leasehold_options *o = leasehold_options_new();
+    assert_int_equal(leasehold_options_set(o, "renew-deadline", "40s"), 0);
+    assert_string_equal(leasehold_options_get(o, "lease-duration"), "46s");
+    leasehold_options_unref(o);
+}
+
 static void every_lease_duration_is_enough(void **state)
 {
     (void)state;
@@ -132,9 +171,9 @@ static void a_cleanup_takes_its_time_from_the_lease(void **state)
         const char *text;
         int64_t deadline_ms, stop_ms;
     } rows[] = {
-        { "", 8202, 4000 },                      /* the work keeps its time to stop */
-        { "lease-duration = 60s", 40000, 4000 }, /* there is enough for both */
-        { "renew-deadline = 10s", 10000, 2202 }, /* what is given stays */
+        { "", 8202, 4000 },                                            /* the work keeps its time to stop */
+        { "lease-duration = 60s", 40000, 4000 },                       /* there is enough for both */
+        { "lease-duration = 15s\nrenew-deadline = 10s", 10000, 2202 }, /* what is given stays */
         { "renew-deadline = 5s\nstop-timeout = 6s", 5000, 6000 },
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
@@ -247,9 +286,9 @@ static void a_refusal_names_a_lease_only_if_one_helps(void **state)
         { "stop-timeout = 30s\npeer-lease = 15s", "" },
         { CHOSEN "stop-timeout = 30s\nrenew-deadline = 5s", "" },
         /* The stop timeout is not the cause. */
-        { "renew-deadline = 14.3s", "" },
+        { CHOSEN "renew-deadline = 14.3s", "" },
         { "stop-timeout = 1s\nlease-duration = 15500ms", "" },
-        { "stop-timeout = 1s\nrenew-deadline = 20s", "" },
+        { CHOSEN "stop-timeout = 1s\nrenew-deadline = 20s", "" },
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         char sentence[MESSAGE_MAX];
@@ -291,6 +330,7 @@ int main(void)
         cmocka_unit_test(a_lease_duration_is_enough),
         cmocka_unit_test(derived_times_can_be_asked_for),
         cmocka_unit_test(the_default_lease_grows_with_the_stop_timeout),
+        cmocka_unit_test(the_default_lease_follows_the_renew_deadline),
         cmocka_unit_test(every_lease_duration_is_enough),
         cmocka_unit_test(a_cleanup_takes_its_time_from_the_lease),
         cmocka_unit_test(what_was_accepted_still_is),

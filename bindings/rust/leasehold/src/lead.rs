@@ -185,7 +185,7 @@ async fn run_gracefully<F: Future>(term: &Term, work: &mut impl FnMut(Term) -> F
     if done.is_none() {
         term.group().warn(&format!(
             "the work of term {} was cancelled, because it has not returned within Term::time_left(): return at Term::stopping(), \
-             or raise stop-timeout and lease-duration",
+             or raise stop-timeout",
             term.number()
         ));
     }

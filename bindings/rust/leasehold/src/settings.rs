@@ -21,7 +21,6 @@ pub(crate) const EXTENDED_EVENTS: &CStr = c"extended-events";
 /// ```
 /// use std::time::Duration;
 /// let settings = leasehold::Settings::new()
-///     .lease_duration(Duration::from_secs(30))
 ///     .stop_timeout(Duration::from_secs(5))
 ///     .set("kubernetes-events", "yes");
 /// ```
@@ -73,7 +72,8 @@ impl Settings {
         self
     }
 
-    /// For how long the lock is valid after a renewal. If the leader crashes, the others wait that long. Default: 15 s.
+    /// For how long the lock is valid after a renewal. If the leader crashes, the others wait that long. Default: 15 s, or more if
+    /// the renew deadline and the stop timeout need that.
     pub fn lease_duration(self, duration: Duration) -> Settings {
         self.set("lease-duration", text(duration))
     }
