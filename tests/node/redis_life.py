@@ -127,11 +127,11 @@ class User:
         self.guide.play_fence(transfer.replace("POD", min(self.place.names() - {self.place.holder()})), None)
 
     def release_a_broken_version(self) -> None:
-        """Its Redis rejects an option, and exits. The user does not wait for the rollout, and repairs the manifest."""
-        self.guide.replace("app.yaml", "--protected-mode", "--protectet-mode")
+        """Its Redis rejects the value of an option, and exits. The user does not wait for the rollout, and repairs the manifest."""
+        self.guide.replace("app.yaml", '"--protected-mode", "no"', '"--protected-mode", "maybe"')
         self.guide.play_fence(self.update.split("&&")[0], None)
-        wait_for(lambda: "protectet-mode" in self.guide.run(f"kubectl logs -c {NAME} -l app={NAME} --tail=-1").stdout, "Redis to fail", 2 * PATIENCE_S, 2)
-        self.guide.replace("app.yaml", "--protectet-mode", "--protected-mode")
+        wait_for(lambda: "protected-mode" in self.guide.run(f"kubectl logs -c {NAME} -l app={NAME} --tail=-1").stdout, "Redis to fail", 2 * PATIENCE_S, 2)
+        self.guide.replace("app.yaml", '"maybe"', '"no"')
         self.guide.play_fence(self.update, None)
         await_only_ready_pods(self.place, REPLICAS)
 
