@@ -112,10 +112,14 @@ def share_schedule(page: Page) -> None:
     wait_for(counts_both, "the file to count the tasks of both leaders", PATIENCE_S, 3)
 
 
-def ensure_never_two(place: Place) -> None:
-    """The tasks of two beats would alternate."""
-    turns = [pod for pod, _ in itertools.groupby(senders(place))]
+def ensure_never_two(place: Place, since: int) -> int:
+    """The tasks of two beats would alternate. So do those of three handovers in a row, so call this after two of them.
+
+    `since` is the result of the last call, the number of tasks that it has checked."""
+    sent = senders(place)
+    turns = [pod for pod, _ in itertools.groupby(sent[since:])]
     ensure(not any(turns[at:at + 2] == turns[at + 2:at + 4] for at in range(len(turns))), f"two beats have sent tasks: {turns}")
+    return len(sent)
 
 
 def celery_beat(place: Place) -> None:
@@ -132,15 +136,17 @@ def celery_beat(place: Place) -> None:
     former, _ = hand_over(page, "resign")
     page.play_fence(page.fences("Hand over", "sh")[1], "tasks")
     lead_again(page, former)
+    checked = ensure_never_two(place, 0)
 
     page.replace("beat.yaml", "tasks:1.0", "tasks:1.1")
     page.play("Roll out a new version", "rollout")
     await_only_ready_pods(place, ALL_PODS)
     share_schedule(page)
+    checked = ensure_never_two(place, checked)
 
     page.play("Remove Leasehold", None)
     await_only_ready_pods(place, OTHER_PODS + 1)
     wait_for(lambda: senders(place)[-1] in place.names(), "a task of the plain beat", PATIENCE_S, 3)
     left = place.kubectl("get", "serviceaccounts,roles,rolebindings,leases", "-o", "name")
     ensure(left.split() == ["serviceaccount/default"], left)
-    ensure_never_two(place)
+    ensure_never_two(place, checked)
