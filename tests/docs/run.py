@@ -274,7 +274,7 @@ class Document:
         self.compiled += 1
         source = self.folder / f"block{self.compiled}.{fence.language}"
         source.write_text(f'#line {int(fence.where.split(":")[1]) + 1} "{self.name}"\n{fence.text}\n')
-        compiler = [os.environ.get("CC", "cc"), "-std=c23", "-D_GNU_SOURCE"] if fence.language == "c" else [os.environ.get("CXX", "c++"), "-std=c++23"]
+        compiler = [os.environ.get("CC", "cc"), "-std=c11", "-D_GNU_SOURCE"] if fence.language == "c" else [os.environ.get("CXX", "c++"), "-std=c++23"]
         program = "int main(" in fence.text
         library = "leasehold-testing" if "testing.h" in fence.text else "leasehold"
         out = source.with_suffix(".out" if program else ".o")
