@@ -71,10 +71,12 @@ static enum found find_below(int directory, pid_t *ret_pid)
             continue; /* a file, or a cgroup that was just removed */
         enum found there = find(below, ret_pid);
         bool gone = there == FAILED && (errno == ENOENT || errno == ENODEV);
-        close(below);
+        fd_close(below);
         found = there == NONE || gone ? found : there;
     }
+    int reason = found == FAILED ? errno : 0;
     closedir(list);
+    errno = reason;
     return found;
 }
 
