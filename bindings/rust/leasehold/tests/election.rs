@@ -249,7 +249,7 @@ fn errors_have_the_sentence_of_the_library() {
     assert!(matches!(&missing, Error::Config(sentence) if sentence.contains("/no/such/file")), "{missing:?}");
 
     let service = dev.open("a");
-    let contradiction = Settings::new().renew_deadline(Duration::from_secs(20));
+    let contradiction = Settings::new().lease_duration(Duration::from_secs(15)).renew_deadline(Duration::from_secs(20));
     let contradicts = service.campaign_with("reports", &contradiction).unwrap_err();
     assert!(matches!(&contradicts, Error::Settings(sentence) if sentence.contains("20s")), "{contradicts:?}");
     assert!(matches!(service.campaign("Not A Name"), Err(Error::Argument(_))));
