@@ -27,6 +27,14 @@ static int64_t longest_lease_ns(const leasehold_options *o)
     return outlive_ns > 0 ? time_min(outlive_ns, valid_ns) : valid_ns;
 }
 
+/* Lengthens the lease by whole seconds until the kill comes no earlier than `kill_ns`, or the lease has reached its limit. */
+static void grow_until_kill(const leasehold_options *o, int64_t kill_ns, struct election_settings *s)
+{
+    int64_t longest_ns = longest_lease_ns(o);
+    while (election_settings_kill_ns(s) < kill_ns && s->lease_duration_ns + NS_PER_S <= longest_ns)
+        s->judged_lease_ns = s->lease_duration_ns += NS_PER_S;
+}
+
 int64_t stop_time_lease_for_deadline(const leasehold_options *o, const struct election_settings *s)
 {
     if (!o->values[SETTING_RENEW_DEADLINE].text || o->values[SETTING_LEASE_DURATION].text || stop_time_peers_limit_lease(o))
@@ -35,11 +43,10 @@ int64_t stop_time_lease_for_deadline(const leasehold_options *o, const struct el
     /* What a stop-timeout needs beyond the usual time is left to stop_time_fit(), if that lets this lease grow. */
     int64_t chosen_ns = options_number(o, SETTING_STOP_TIMEOUT), usual_ns = ELECTION_STOP_TIMEOUT_USUAL_S * NS_PER_S;
     bool fits_chosen = chosen_ns > 0 && (chosen_ns < usual_ns || o->traits.keeps_lease);
-    int64_t wanted_ns = fits_chosen ? chosen_ns : usual_ns, longest_ns = longest_lease_ns(o);
+    int64_t wanted_ns = fits_chosen ? chosen_ns : usual_ns;
 
     struct election_settings longer = *s;
-    while (election_settings_kill_ns(&longer) - s->renew_deadline_ns < wanted_ns && longer.lease_duration_ns + NS_PER_S <= longest_ns)
-        longer.judged_lease_ns = longer.lease_duration_ns += NS_PER_S;
+    grow_until_kill(o, s->renew_deadline_ns + wanted_ns, &longer);
     return longer.lease_duration_ns;
 }
 
@@ -51,9 +58,8 @@ struct election_settings stop_time_fit(const leasehold_options *o, const struct 
 
     int64_t chosen_ns = options_number(o, SETTING_STOP_TIMEOUT);
     int64_t wanted_ns = chosen_ns > 0 ? chosen_ns : time_min(o->traits.drain_ns, RESERVE_MAX_NS);
-    int64_t term_ns = election_settings_term_ns(usual), longest_ns = longest_lease_ns(o);
-    while (election_settings_kill_ns(&s) - term_ns < wanted_ns && s.lease_duration_ns + NS_PER_S <= longest_ns)
-        s.judged_lease_ns = s.lease_duration_ns += NS_PER_S;
+    int64_t term_ns = election_settings_term_ns(usual);
+    grow_until_kill(o, term_ns + wanted_ns, &s);
 
     s.grown_lease_ns = s.lease_duration_ns - usual->lease_duration_ns;
     if (s.grown_lease_ns > 0)
