@@ -70,7 +70,7 @@ libraries=$(DEB_HOST_ARCH=$machine packaging/static-libs.sh)
 set --
 [ "$machine" = "$native" ] || set -- -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_C_COMPILER_TARGET="$system" \
     -DCMAKE_C_FLAGS="${CFLAGS:-} -isystem =/usr/include/$multiarch -isystem =/usr/include"
-# Without -B, the compiler prefers its own C library to that of the sysroot. Clang must be told where the start files of gcc are.
+# Without -B, the compiler prefers its own C library to that of the sysroot. With --gcc-toolchain, Clang finds gcc's start files.
 PKG_CONFIG_PATH='' PKG_CONFIG_LIBDIR=$archives/pkgconfig PKG_CONFIG_SYSROOT_DIR=$packages scripts/configure.sh release "$build" \
     -DLEASEHOLD_TESTS=OFF -DLEASEHOLD_STATIC="$libraries" -DCMAKE_SYSROOT="$packages" -DCMAKE_C_COMPILER=clang-22 \
     -DCMAKE_EXE_LINKER_FLAGS="${LDFLAGS:-} -static-pie --gcc-toolchain=/usr -B\"$archives\"" "$@"

@@ -10,5 +10,5 @@ cd "$(dirname "$0")/.."
 configure() { cmake --preset "$preset" -B "$folder" "$@" >"$folder.log" 2>&1; }
 
 mkdir -p "$(dirname "$folder")"
-# The cache remembers a compiler that was too old, whatever CC says now.
+# CMake keeps the compiler in its cache, and then ignores CC. So after a failure, try again without the cache.
 configure "$@" || configure --fresh "$@" || { grep -v '^-- ' "$folder.log" >&2; exit 1; }
