@@ -66,6 +66,8 @@ struct keeper_term {
     int start_error;      /* errno of a failed start */
     int64_t starts_until; /* until then CMD counts as starting; 0 once a probe has shown that it has started */
 
+    enum supervisor_reason unreported_stop; /* of a stop that came before `executed`; NONE: there was none */
+
     /* With --warm. A turn does not wait for the announcement, so both can be awaited at once. */
     struct supervisor_message turn; /* a TURN that came while CMD was starting */
     bool awaits_announcement;       /* WORK_PREPARED is still to be sent */

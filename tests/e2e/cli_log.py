@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 from e2e.cli_world import KEYS, LEASEHOLD, LONG_FOR_RESIGN, Workers, kubeconfig_for
-from support.process import wait_for
+from support.process import name_of, stat_of, status_of, tree_of, wait_for
 
 DATED = re.compile(r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z leasehold( run)?: (g: )?(.*)$")
 WRITES, HUNG_WRITES = ["create", "update"], "the API server answers reads, but no writes in time"
@@ -63,6 +63,24 @@ class Log(Workers):
         self.assertEqual(lines[1], "stopping the worker: leasehold was asked to exit")
         self.assertRegex(lines[2], r"^killed the worker: it had not ended in time, [0-9.]+m?s after the stop signal$")
         self.assertEqual(lines[3:], ["the worker was ended by signal 9 (KILL)"])
+
+    def test_a_stop_that_comes_with_the_start_is_logged_after_it(self) -> None:
+        """The keeper is stopped until it has both orders."""
+        leader, log = self.start()
+        self.said(log, "started the worker")
+        standby, log = self.start(identity="b")
+        self.said(log, "standing by: a leads")
+        keeper = next(pid for pid in tree_of(standby.pid) if name_of(pid) == "keeper")
+        os.kill(keeper, signal.SIGSTOP)
+        leader.terminate()
+        wait_for(lambda: (spec := self.lease("g")["spec"]).get("holderIdentity") == "b" and spec["renewTime"] != spec["acquireTime"], "a renewal of b")
+        standby.terminate()
+        wait_for(lambda: int(status_of(standby.pid)["ShdPnd"], 16) == 0 and stat_of(standby.pid).state == "S", "the signal to be passed on")
+        os.kill(keeper, signal.SIGCONT)
+        standby.wait(30)
+        started, stopping, *_ = [line for line in log() if "worker" in line]
+        self.assertRegex(started, "^leading; started the worker")
+        self.assertEqual(stopping, "stopping the worker: leasehold was asked to exit")
 
     def test_a_handover(self) -> None:
         self.times = LONG_FOR_RESIGN
