@@ -1,12 +1,13 @@
 # As deployment.yaml, but the worker also outlives outages of the API server: it works on for up to an hour, and is still the only one
-# (docs/outlive.md). Use your own image. Before you apply this file, create the key and the lock once:
+# (docs/outlive.md). It has the optional key file (docs/reference/outlive.md). Use your own image. Before you apply this file, create the
+# key and the lock once:
 #
 #   head -c 32 /dev/urandom | base64 | kubectl create secret generic reports-outlive --from-file=key=/dev/stdin -n default
 #   echo '{"apiVersion":"coordination.k8s.io/v1","kind":"Lease","metadata":{"name":"reports","labels":{"app.kubernetes.io/managed-by":"leasehold"}}}' | kubectl create -f - -n default
 #
 # Keep both out of your manifests. If a tool replaces the Lease while the leader is cut off from the API server, a second worker can start.
 # If your present manifests contain them, protect them BEFORE you apply this file, or your tool may delete them: see "Protect the Lease and
-# the key" in docs/outlive.md.
+# the key" in docs/reference/outlive.md.
 #
 # The Pods need their account and its Role until they have ended. Otherwise the next installation waits for an hour. Helm, Argo CD and Flux
 # keep these objects because of their annotations, but kubectl does not. So before `kubectl delete -f`, run:

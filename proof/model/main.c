@@ -19,6 +19,8 @@ static const char usage[] = "usage: leasehold-model [--candidates N] [--horizon 
                             "with a 1 after its name, as in cut1, it may happen once;\n"
                             "--mixed: the last one's lease is twice as long as the others';\n"
                             "--outlive: work may outlive an outage, by the promises of heirs, for two leases;\n"
+                            "--no-key-file: with --outlive, candidates create the lock, and a leader can be its own heir;\n"
+                            "--alone: with --no-key-file, each term begins with the leader as its own heir;\n"
                             "--plain: with --outlive, the last candidate lacks that option;\n"
                             "--evidence: with --outlive, a withdrawn seat or term shortens the wait;\n"
                             "--cut-off: with --outlive, the first leader has one heir, and stays cut off;\n"
@@ -137,6 +139,10 @@ static bool take(int argc, char **argv, struct run *run)
             run->set.mixed = true;
         } else if (strcmp(argv[i], "--outlive") == 0) {
             run->set.outlive = true;
+        } else if (strcmp(argv[i], "--no-key-file") == 0) {
+            run->set.without_key_file = true;
+        } else if (strcmp(argv[i], "--alone") == 0) {
+            run->set.alone = true;
         } else if (strcmp(argv[i], "--plain") == 0) {
             run->set.plain = true;
         } else if (strcmp(argv[i], "--evidence") == 0) {
@@ -170,6 +176,7 @@ static bool take(int argc, char **argv, struct run *run)
     run->set.election.work_is_loading = run->loading;
     if (run->set.outlive)
         run->set.election.outlive_ns = 2 * run->set.election.lease_duration_ns;
+    run->set.election.without_key_file = run->set.without_key_file;
     if (run->set.lengthen)
         run->set.election.slow_lease_ns = run->set.election.lease_duration_ns + 2 * NS_PER_S;
     run->set.election.author = run->authors ? MODEL_BY_LEASEHOLD : 0;

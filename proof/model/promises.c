@@ -36,7 +36,8 @@ static void name(const struct model_settings *set, const struct model_state *s, 
     int count = 0;
     memset(heirs, 0, RECORD_HEIRS_MAX * sizeof *heirs);
     for (int i = 0; i < set->candidates; i++)
-        if ((which >> i & 1) && i != who && s->process[i].alive && count < (set->cut_off ? 1 : RECORD_HEIRS_MAX))
+        if ((which >> i & 1) && (i != who || (set->without_key_file && which == 1U << who)) && s->process[i].alive &&
+            count < (set->cut_off ? 1 : RECORD_HEIRS_MAX))
             heirs[count++] = seat_at(set, s, i);
 }
 
@@ -61,7 +62,7 @@ int promises_moves(const struct model_settings *set, const struct model_state *s
     }
     for (uint32_t which = 0; leads && may_name && which < 1U << set->candidates; which++) {
         name(set, s, who, which, heirs);
-        if (!(which >> who & 1) && memcmp(heirs, p->e.outlive.wanted, sizeof heirs) != 0)
+        if ((!(which >> who & 1) || (set->without_key_file && which == 1U << who)) && memcmp(heirs, p->e.outlive.wanted, sizeof heirs) != 0)
             moves[count++] = (struct model_move){ .kind = MOVE_NAME, .who = (uint8_t)who, .whom = (uint8_t)which };
     }
     return count;
@@ -87,7 +88,7 @@ void promises_hear(const struct model_settings *set, struct model_state *s, int 
 void promises_make(const struct model_settings *set, struct model_state *s, int who, int whom)
 {
     struct model_process *p = &s->process[who];
-    if (!model_is_plain(set, whom)) {
+    if (!model_is_plain(set, whom) && whom != who) {
         model_step(set, s, whom, &(struct election_event){ .kind = ELECTION_PROMISE_WANTED, .nonce = p->e.nonce }, false);
         if (!s->promised)
             return;

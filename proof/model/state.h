@@ -106,10 +106,12 @@ struct model_settings {
     bool mixed;         /* the last candidate has twice the lease duration of the others */
     bool outlive;       /* work may outlive an outage, see promises.c */
     bool plain;         /* with outlive: the last candidate lacks that option */
-    bool evidence;      /* withdrawals shorten the long wait, see evidence.c */
-    bool cut_off;       /* the first leader has one heir, and is cut off from the server for ever */
-    bool stopping;      /* the search begins with a leader that was frozen until the end of its term */
-    bool skew;          /* the clock of the first candidate runs at another rate than the others, as far as the settings allow */
+    bool without_key_file;
+    bool alone;    /* with without_key_file: each term begins with the leader as its own heir */
+    bool evidence; /* withdrawals shorten the long wait, see evidence.c */
+    bool cut_off;  /* the first leader has one heir, and is cut off from the server for ever */
+    bool stopping; /* the search begins with a leader that was frozen until the end of its term */
+    bool skew;     /* the clock of the first candidate runs at another rate than the others, as far as the settings allow */
     uint64_t states_max;
     struct election_settings election;
 };

@@ -415,7 +415,7 @@ model_verdict model_apply(const struct model_settings *set, struct model_state *
     else
         broken = apply_world(set, s, move);
     if (set->outlive && s->process[move.who].e.term.number > term)
-        promises_name(set, s, move.who, UINT32_MAX);
+        promises_name(set, s, move.who, set->alone ? 1U << move.who : UINT32_MAX);
     if (!broken)
         broken = operator_check_waits(set, s);
     if (!broken)

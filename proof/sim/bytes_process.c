@@ -73,7 +73,8 @@ static leasehold_options *options_of(const struct world *w, const struct process
     set(o, "balance", w->menu.policy == MENU_SLOTS ? "one" : "no");
     if (p->settings.outlive_ns) {
         set_duration(o, "outlive", p->settings.outlive_ns);
-        set(o, "outlive-key-file", "key"); /* only the real host reads it */
+        if (!w->menu.without_key_file)
+            set(o, "outlive-key-file", "key"); /* only the real host reads it */
     }
     return o;
 }
@@ -537,7 +538,7 @@ static void close_store(struct world *w)
 
 static void heal(struct world *w)
 {
-    if (w->menu.outlive && !bytes_object(w, 0))
+    if (w->menu.outlive && !w->menu.without_key_file && !bytes_object(w, 0))
         bytes_operate(w, LOCK_RECREATE, 0, "");
     for (int i = 0; i < w->process_count; i++)
         bytes_break_watches(w, i, 0);

@@ -44,6 +44,8 @@ static void name(struct world *w, int who)
     for (int i = 0; i < w->process_count && count < RECORD_HEIRS_MAX; i++)
         if (i != who && is_candidate(w, i) && prng_chance(&w->random, 700000))
             event.heirs[count++] = w->process[i].candidate.e.seat;
+    if (count == 0 && w->menu.without_key_file && prng_chance(&w->random, 700000))
+        event.heirs[0] = w->process[who].candidate.e.seat;
     core_post(w, who, &event, NULL, 0, 0);
 }
 
@@ -57,6 +59,8 @@ static void on_talk(struct world *w, const struct event *e)
         for (int i = 0; i < w->process_count; i++)
             if (i != e->who && is_candidate(w, i))
                 tell(w, i, &ask);
+        if (w->menu.without_key_file)
+            tell(w, e->who, &(struct election_event){ .kind = ELECTION_PROMISED, .nonce = p->candidate.e.seat, .sent = ask.sent });
         if (prng_chance(&w->random, NAME_CHANCE))
             name(w, e->who);
     }

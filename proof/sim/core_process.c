@@ -447,7 +447,7 @@ static void work_paused(struct world *w, int who, int group, uint64_t term)
 
 static void heal(struct world *w)
 {
-    if (w->menu.outlive && w->lock.record.kind == RECORD_ABSENT)
+    if (w->menu.outlive && !w->menu.without_key_file && w->lock.record.kind == RECORD_ABSENT)
         core_operate(w, LOCK_RECREATE, 0, "");
     core_watch_heal(w);
 }

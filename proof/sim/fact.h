@@ -63,6 +63,7 @@ struct fact {
     enum election_write_kind write;
     bool flag;
     bool foreign;
+    bool creates;          /* FACT_JOINED: see witness.creates */
     bool counts_own_lease; /* FACT_PROCESS: it ignores the duration in a record, as Camel does */
     int64_t lease_ns, renew_ns, retry_ns;
     int32_t rate_error_ppm;

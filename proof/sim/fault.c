@@ -247,7 +247,7 @@ static void ask_to_go(struct world *w, int who)
 void fault_install(struct world *w)
 {
     for (int g = 0; g < w->setup.groups; g++)
-        if (w->menu.outlive || world_chance(w, MENU_DEPLOY, 500000))
+        if ((w->menu.outlive && !w->menu.without_key_file) || world_chance(w, MENU_DEPLOY, 500000))
             w->driver->operate(w, LOCK_RECREATE, g, "");
 }
 

@@ -47,6 +47,7 @@ static void usage(FILE *to)
           "  --authors        with --depth core: the server says who wrote the record, as metadata.managedFields does\n"
           "  --outlive        work may outlive an outage by the promises of heirs; implies --authors and --lock lease\n"
           "  --rollouts       --outlive for an hour, in Pods that are rolled out, drained and scaled; bounds each gap in the work\n"
+          "  --no-key-file       with these two: candidates create the lock, and a leader can be its own heir\n"
           "  --strained       the server rejects most requests and answers the others after up to 4 s, for the whole time of faults\n"
           "  --lock KIND      with --depth service: configmap (default) or lease\n"
           "  --policy P       priorities: the candidates have different ones; slots: with --depth service, each leads one group\n"
@@ -62,18 +63,31 @@ static void usage(FILE *to)
 static int parse(int count, char **arguments, struct choices *c)
 {
     static const struct option options[] = {
-        { "seed", required_argument, NULL, 's' },   { "runs", required_argument, NULL, 'r' },
-        { "time", required_argument, NULL, 't' },   { "events-min", required_argument, NULL, 'e' },
-        { "trace", no_argument, NULL, 'T' },        { "hash", no_argument, NULL, 'h' },
-        { "menu", required_argument, NULL, 'm' },   { "candidates", required_argument, NULL, 'c' },
-        { "span", required_argument, NULL, 'S' },   { "depth", required_argument, NULL, 'd' },
-        { "lock", required_argument, NULL, 'l' },   { "shared", no_argument, NULL, 'o' },
-        { "authors", no_argument, NULL, 'a' },      { "scenario", required_argument, NULL, 'f' },
-        { "replay", required_argument, NULL, 'R' }, { "shrink", required_argument, NULL, 'x' },
-        { "keep-going", no_argument, NULL, 'k' },   { "help", no_argument, NULL, 'H' },
-        { "policy", required_argument, NULL, 'p' }, { "strained", no_argument, NULL, 'b' },
-        { "outlive", no_argument, NULL, 'O' },      { "rollouts", no_argument, NULL, 'P' },
-        { "combinations", no_argument, NULL, 'C' }, { NULL, 0, NULL, 0 },
+        { "seed", required_argument, NULL, 's' },
+        { "runs", required_argument, NULL, 'r' },
+        { "time", required_argument, NULL, 't' },
+        { "events-min", required_argument, NULL, 'e' },
+        { "trace", no_argument, NULL, 'T' },
+        { "hash", no_argument, NULL, 'h' },
+        { "menu", required_argument, NULL, 'm' },
+        { "candidates", required_argument, NULL, 'c' },
+        { "span", required_argument, NULL, 'S' },
+        { "depth", required_argument, NULL, 'd' },
+        { "lock", required_argument, NULL, 'l' },
+        { "shared", no_argument, NULL, 'o' },
+        { "authors", no_argument, NULL, 'a' },
+        { "scenario", required_argument, NULL, 'f' },
+        { "replay", required_argument, NULL, 'R' },
+        { "shrink", required_argument, NULL, 'x' },
+        { "keep-going", no_argument, NULL, 'k' },
+        { "help", no_argument, NULL, 'H' },
+        { "policy", required_argument, NULL, 'p' },
+        { "strained", no_argument, NULL, 'b' },
+        { "outlive", no_argument, NULL, 'O' },
+        { "rollouts", no_argument, NULL, 'P' },
+        { "no-key-file", no_argument, NULL, 'N' },
+        { "combinations", no_argument, NULL, 'C' },
+        { NULL, 0, NULL, 0 },
     };
     int option;
     while ((option = getopt_long(count, arguments, "", options, NULL)) != -1) {
@@ -133,6 +147,9 @@ static int parse(int count, char **arguments, struct choices *c)
             c->menu.rollouts = c->menu.rollouts || option == 'P';
             c->menu.outlive = c->menu.authors = true;
             c->menu.lock = MENU_LOCK_LEASE;
+            break;
+        case 'N':
+            c->menu.without_key_file = true;
             break;
         case 'b':
             c->menu.strained = true;

@@ -64,13 +64,14 @@ struct menu {
     enum menu_depth depth;
     enum menu_lock lock; /* only for DEPTH_BYTES */
     enum menu_policy policy;
-    bool shared;     /* not for DEPTH_BYTES: the election waits for its turn to write, and writes whole seconds, as in a shared object */
-    bool authors;    /* only for DEPTH_CORE: the server says who wrote the record */
-    bool outlive;    /* only with authors: work may outlive an outage, see core_heirs.c */
-    bool rollouts;   /* only with outlive: the candidates are Pods (pods.c), and each gap in the work has a bound (check_gap.c) */
-    bool strained;   /* the server rejects most requests, and takes seconds for the others, as long as there are faults */
-    int candidates;  /* 0: 2 to 5 by seed */
-    int64_t time_ns; /* how long there are faults; after that all of them end */
+    bool shared;   /* not for DEPTH_BYTES: the election waits for its turn to write, and writes whole seconds, as in a shared object */
+    bool authors;  /* only for DEPTH_CORE: the server says who wrote the record */
+    bool outlive;  /* only with authors: work may outlive an outage, see core_heirs.c */
+    bool rollouts; /* only with outlive: the candidates are Pods (pods.c), and each gap in the work has a bound (check_gap.c) */
+    bool without_key_file; /* only with outlive: no key file, so candidates create the lock, and a leader can be its own heir */
+    bool strained;         /* the server rejects most requests, and takes seconds for the others, as long as there are faults */
+    int candidates;        /* 0: 2 to 5 by seed */
+    int64_t time_ns;       /* how long there are faults; after that all of them end */
     /* The faults of a run are numbered in order. A shrunk run keeps a few of them, and the others do not happen. */
     const bool *kept; /* whether fault i happens, `kept_count` entries, borrowed; NULL: all happen */
     uint32_t kept_count;

@@ -39,6 +39,8 @@ static void print(FILE *to, const struct menu *m)
     else if (m->lock == MENU_LOCK_LEASE)
         fputs(" --lock lease", to);
 
+    if (m->without_key_file)
+        fputs(" --no-key-file", to);
     if (m->shared)
         fputs(" --shared", to);
     if (m->strained)

@@ -7,12 +7,13 @@
 
 #include "election/record.h"
 
-/* Set the first five fields. All others begin as zero. Times are true times in nanoseconds. */
+/* Set the first six fields. All others begin as zero. Times are true times in nanoseconds. */
 struct witness {
     uint64_t nonce;         /* of the candidate */
     int64_t lease_ns;       /* its own lease duration */
     int32_t rate_error_ppm; /* how much too fast its clock may run */
     bool outlives;          /* it has the option outlive */
+    bool creates;           /* nevertheless it creates a missing lock */
     bool shared;            /* other groups write into the object, so that a new version says nothing */
 
     bool knows;           /* it has received the lock, or that there is none */

@@ -1,4 +1,4 @@
-/* An operator declares that the holder is dead: `release --holder-is-dead` (docs/outlive.md, "After a disaster").
+/* An operator declares that the holder is dead: `release --holder-is-dead` (docs/reference/outlive.md, "Declare the leader dead").
  *
  * Here: to which records this applies, how long to wait, and what is written. Not here: requests (src/cli/release/declared.c). */
 #ifndef LEASEHOLD_ELECTION_DECLARED_H

@@ -113,6 +113,8 @@ void outlive_mark(struct election *e, enum election_purpose purpose, bool may_ap
 void outlive_wait(const struct election *e, const struct record *r, int64_t lease_ns, struct election_wait *ret);
 /* Handles ELECTION_WITHDRAWN. */
 void promise_withdrawn(struct election *e, leasehold_time now, const struct withdrawals *withdrawn);
+/* Handles ELECTION_AGED. */
+void promise_aged(struct election *e, leasehold_time now, int64_t age_ns);
 /* Returns the long lease of `r` if its holder can work so long without a promise of ours, else 0. */
 int64_t outlive_without_us_ns(const struct election *e, const struct record *r);
 /* Returns true if the lock is missing, or is new to us and has no holder. `is_doubtful`: the record shows an edit, or no Leasehold has

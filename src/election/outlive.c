@@ -12,6 +12,11 @@ bool outlive_names(const uint64_t heirs[RECORD_HEIRS_MAX], uint64_t nonce)
     return false;
 }
 
+bool outlive_is_own_heir(const struct record_mark *mark)
+{
+    return mark->heir[0] && (mark->heir[0] & RECORD_NONCE_OF_PROCESS) == (mark->nonce & RECORD_NONCE_OF_PROCESS);
+}
+
 void outlive_mark(struct election *e, enum election_purpose purpose, bool may_apply, struct record *r)
 {
     struct outlive *o = &e->outlive;
@@ -50,6 +55,14 @@ int64_t outlive_without_us_ns(const struct election *e, const struct record *r)
     return r->mark.heir[0] && !needs_us ? time_from_ms(r->mark.duration_ms) : 0;
 }
 
+/* Without a key file, a candidate that has never seen the lock object assumes a first installation, as it does without heirs. That is the
+ * limit `newcomer`. */
+static bool assumes_installation(const struct election *e)
+{
+    bool has_seen_object = e->observed.record.kind != RECORD_ABSENT || e->observed.edited_until.boot_ns != 0;
+    return e->settings.without_key_file && !has_seen_object;
+}
+
 bool outlive_is_missing(const struct election *e, const struct record *r, const struct record_version *version, bool is_doubtful)
 {
     const struct record *known = &e->observed.record;
@@ -61,12 +74,15 @@ bool outlive_is_missing(const struct election *e, const struct record *r, const 
     /* In the object of a known holder the usual rules apply. But another elector's release without a time looks like a manifest. */
     bool follows_holder = known->kind == RECORD_HELD && strcmp(version->uid, e->observed.version.uid) == 0;
     bool has_usual_rules = follows_holder && (record_has_valid_mark(known) || r->renew_us != 0);
-    bool is_new = is_deployed && !has_usual_rules;
+    bool is_new = is_deployed && !has_usual_rules && !assumes_installation(e);
     return e->settings.outlive_ns && (r->kind == RECORD_ABSENT || is_new);
 }
 
 struct election_wait outlive_missing_wait(const struct election *e, const struct record *r)
 {
+    if (assumes_installation(e))
+        return (struct election_wait){ 0 };
+
     /* A deletion ends a wait for the long lease, but not one for another elector. */
     bool follows_other_elector = e->observed.record.kind == RECORD_HELD && !record_has_valid_mark(&e->observed.record);
     return (struct election_wait){ .replaces_wait = r->kind == RECORD_ABSENT && !follows_other_elector,
@@ -75,5 +91,5 @@ struct election_wait outlive_missing_wait(const struct election *e, const struct
 
 bool outlive_may_create(const struct election *e)
 {
-    return !e->settings.outlive_ns;
+    return election_settings_create_lock(&e->settings);
 }

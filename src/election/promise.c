@@ -68,19 +68,32 @@ static void hear(struct election *e, const struct election_event *event, struct 
     term_extend(e, since_all(e, o->named, renewed, since_all(e, heirs, renewed, since)), update);
 }
 
-/* The leader counts from the send of the known record, or from a promise before the withdrawal. Both were before now. */
-void promise_withdrawn(struct election *e, leasehold_time now, const struct withdrawals *withdrawn)
+/* Ends the wait for the known record after `left_ns`, but not before a short lease has passed. */
+static void shorten_wait(struct election *e, leasehold_time now, int64_t left_ns)
 {
     const struct record *r = &e->observed.record;
     bool may_be_restored = !edit_by_leasehold(e, &e->observed.version); /* then the leader may have other heirs */
-    if (may_be_restored || !withdrawals_cover(withdrawn, r))
-        return;
-
-    leasehold_time end = time_later(e->observed.firm_until, time_after(now, time_from_ms(r->mark.heir_lease_ms)));
-    if (end.boot_ns >= e->observed.wait_until.boot_ns)
+    leasehold_time end = time_later(e->observed.firm_until, time_after(now, time_max(left_ns, time_from_ms(r->mark.heir_lease_ms))));
+    if (may_be_restored || end.boot_ns >= e->observed.wait_until.boot_ns)
         return;
     e->observed.wait_until = end;
     e->observed.acquire_at = time_after(end, timing_delay(e, r));
+}
+
+/* The leader counts from the send of the known record, or from a promise before the withdrawal. Both were before now. */
+void promise_withdrawn(struct election *e, leasehold_time now, const struct withdrawals *withdrawn)
+{
+    if (withdrawals_cover(withdrawn, &e->observed.record))
+        shorten_wait(e, now, 0);
+}
+
+/* No promise extends a term beyond the long lease of its last record. */
+void promise_aged(struct election *e, leasehold_time now, int64_t age_ns)
+{
+    const struct record *r = &e->observed.record;
+    bool has_long_lease = record_has_marked_holder(r) && r->mark.heir[0];
+    if (has_long_lease && age_ns > 0)
+        shorten_wait(e, now, election_recorded_lease(e) - age_ns);
 }
 
 void promise_event(struct election *e, leasehold_time now, const struct election_event *event, struct election_update *update)

@@ -131,8 +131,8 @@ void term_limit_stop(struct election *e, leasehold_time now)
         e->term.renew_until_ns = 0;
 }
 
-/* With --outlive no candidate creates a deleted lock, and all wait for a lease on a new one. So work that is already stopping may use the
- * rest of its term. Other electors do not wait, so this needs a watch that shows a new lock at once. */
+/* With a key file for --outlive, no candidate creates a deleted lock, and all wait for a lease on a new one. So work that is already
+ * stopping may use the rest of its term. Other electors do not wait, so this needs a watch that shows a new lock at once. */
 static bool may_finish_without_lock(const struct election *e, bool watched)
 {
     bool is_stopping = e->state == ELECTION_FINISHING || (e->state == ELECTION_STOPPING && e->goal != ELECTION_TO_LEAD);

@@ -10,6 +10,11 @@ uint64_t withdrawal_term(uint64_t nonce, uint64_t token)
     return nonce + (token + 1) * UINT64_C(0x9e3779b97f4a7c15);
 }
 
+uint64_t withdrawal_objection(uint64_t nonce)
+{
+    return withdrawal_term(nonce, UINT64_MAX - 1); /* no term has this token */
+}
+
 static uint64_t term_of(const struct record *r)
 {
     return withdrawal_term(r->mark.nonce, r->mark.token);

@@ -22,6 +22,10 @@ struct withdrawals {
 /* Returns the id of the term with this leader and fencing token. */
 uint64_t withdrawal_term(uint64_t nonce, uint64_t token);
 
+/* Returns the id by which a standby objects that the leader with this nonce does not answer it, and so must not be its own heir. The id
+ * withdraws nothing. */
+uint64_t withdrawal_objection(uint64_t nonce);
+
 bool withdrawals_have(const struct withdrawals *w, uint64_t id);
 
 /* Returns true when `r` names heirs, and the set has its term or one of their seats. */

@@ -195,7 +195,7 @@ static json_t *make_rules(struct inject *j, const struct inject_needs *needs)
     const char *resource = needs->locks_are_configmaps ? "configmaps" : "leases";
     json_t *rules = json_array();
     allow(rules, group, resource, needs->locks, json_pack("[sss]", "get", "watch", "update"));
-    if (!inject_outlives(j))
+    if (!inject_has_key_file(j))
         allow(rules, group, resource, NULL, json_pack("[s]", "create")); /* RBAC cannot limit it to a name */
 
     if (needs->reads_pods)

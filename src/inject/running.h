@@ -29,7 +29,7 @@ const char *running_option(json_t *arguments, const char *option);
 bool running_is_wrapped(json_t *object);
 bool running_has_plain_container(json_t *object, const char *name);
 bool running_has_releaser(json_t *object);
-bool running_outlives(json_t *object);
+bool running_has_key_file(json_t *object);
 /* Returns the item with this name in the env of the wrapped container, or NULL. */
 json_t *running_variable(json_t *object, const char *name);
 

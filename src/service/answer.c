@@ -28,6 +28,7 @@ static int read_object(const struct lock *lock, const struct transport_answer *a
         json_decref(object);
         return -1;
     }
+    ret->times = (struct answer_times){ .written_us = managers_written_us(object), .answered_us = a->date_us };
     managers_extract(object, &ret->version);
     ret->object = object;
     return 0;

@@ -12,6 +12,12 @@
 
 struct lock;
 
+/* What the server's clock says of a received object, in microseconds since 1970. */
+struct answer_times {
+    int64_t written_us;  /* see managers_written_us() */
+    int64_t answered_us; /* rounded down; 0: not known, as in the event of a watch */
+};
+
 struct verdict {
     enum election_event_kind kind;
     enum election_failure failure;
@@ -19,6 +25,7 @@ struct verdict {
     /* READ, WRITTEN: the lock object, owned by the caller. NULL with READ: the lock does not exist. */
     json_t *object;
     struct record_version version; /* of `object` */
+    struct answer_times times;     /* of `object` */
     char message[MESSAGE_MAX];     /* the warning to log; "": none */
 };
 

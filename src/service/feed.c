@@ -64,6 +64,7 @@ void feed_verdict(struct lock *lock, enum pending pending, const struct verdict 
     lock->received = v->object;
     lock->may_refuse = dialect_may_refuse(lock->dialect, v->object);
     lock->received_version = v->version;
+    lock->received_times = v->times;
     for (leasehold_group *g = lock->groups; g; g = g->next_in_lock)
         if (pending == PENDING_NONE || !g->pending[pending])
             feed_neighbour(lock, g, v);

@@ -10,6 +10,7 @@
 
 #include "service_state/state.h"
 #include "service_state/warned.h"
+#include "service/answer.h"
 #include "service/demand.h"
 #include "service/write_batch.h"
 #include "wire/dialect.h"
@@ -39,6 +40,7 @@ struct lock {
     json_t *received;
     bool may_refuse;
     struct record_version received_version;
+    struct answer_times received_times;
     uint64_t watched_version; /* of the last event of the watch; 0: none yet */
 
     struct demand demand;

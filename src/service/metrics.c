@@ -160,27 +160,36 @@ static void put_rollout(FILE *to, const struct metrics_row *rows, size_t count)
         put_sample(to, "leasehold_rollout_stuck", &rows[i], rows[i].is_stuck);
 }
 
-/* Only for groups with the option outlive. */
-static void put_heirs(FILE *to, const struct metrics_row *rows, size_t count)
+static void put_outlive(FILE *to, const struct metrics_row *rows, size_t count)
 {
     size_t first = 0;
     while (first < count && !rows[first].outlives)
         first++;
     if (first == count)
         return;
-    put_family(to, "leasehold_heirs", "gauge",
-               "on the leader: candidates that promise not to take over, so that its work can go on without the API server");
-    for (size_t i = first; i < count; i++)
-        if (rows[i].outlives)
-            put_sample(to, "leasehold_heirs", &rows[i], rows[i].heirs);
     put_family(to, "leasehold_outlive_seconds", "gauge", "on the leader: how long its work can still go on without the API server");
     for (size_t i = first; i < count; i++)
         if (rows[i].outlives)
             put_seconds(to, "leasehold_outlive_seconds", &rows[i], (uint64_t)rows[i].outlive_ns);
+}
+
+/* Alerts follow these. They are not for the default of the option outlive, or each cluster of one node would have an alert. */
+static void put_heirs(FILE *to, const struct metrics_row *rows, size_t count)
+{
+    size_t first = 0;
+    while (first < count && !rows[first].reports_heirs)
+        first++;
+    if (first == count)
+        return;
+    put_family(to, "leasehold_heirs", "gauge",
+               "on the leader: candidates that promise not to take over, so that its work can go on without the API server");
+    for (size_t i = first; i < count; i++)
+        if (rows[i].reports_heirs)
+            put_sample(to, "leasehold_heirs", &rows[i], rows[i].heirs);
     put_family(to, "leasehold_on_one_machine", "gauge",
                "on the leader: 1 while all its heirs run on its machine, whose loss would cost the long lease");
     for (size_t i = first; i < count; i++)
-        if (rows[i].outlives)
+        if (rows[i].reports_heirs)
             put_sample(to, "leasehold_on_one_machine", &rows[i], rows[i].is_on_one_machine);
 }
 
@@ -197,7 +206,7 @@ static void put_long_waits(FILE *to, const struct metrics_row *rows, size_t coun
         has_family = true;
 
         put_name(to, name, &rows[i]);
-        if (rows[i].long_wait_end_s)
+        if (rows[i].long_wait_command[0])
             put_label(to, ",command", rows[i].long_wait_command);
         fprintf(to, "} %" PRId64 "\n", rows[i].long_wait_end_s);
     }
@@ -215,6 +224,7 @@ void metrics_write(FILE *to, const struct metrics_row *rows, size_t count, const
     put_slack(to, rows, count);
     put_worker(to, rows, count);
     put_rollout(to, rows, count);
+    put_outlive(to, rows, count);
     put_heirs(to, rows, count);
     put_long_waits(to, rows, count);
     if (numbers) {

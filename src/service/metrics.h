@@ -25,7 +25,8 @@ struct metrics_row {
     int64_t started_s;                /* start of this process, in seconds since 1970 */
     bool has_worker, is_worker_ready; /* `leasehold run` */
     bool has_revision, is_stuck;      /* `leasehold run --revision` */
-    bool outlives;                    /* the option outlive is set; the next three are 0 unless this process leads */
+    bool outlives;                    /* the group has a long lease */
+    bool reports_heirs;               /* the user has chosen it; the next three are 0 unless this process leads */
     unsigned heirs;
     bool is_on_one_machine; /* this process and all its heirs */
     int64_t outlive_ns;     /* how long the work may still go on without the API server */

@@ -6,12 +6,12 @@
 #include "base/time.h"
 #include "settings/durations.h"
 #include "settings/lease_search.h"
+#include "settings/long_lease.h"
 #include "settings/options.h"
 #include "settings/priority.h"
 #include "settings/stop_time.h"
 #include "wire/dialect.h"
 
-enum { PPM = 1000000 };
 #define TENTH INT64_C(100000000)
 
 /* Writes a duration rounded down to tenths of a second. That is safe for an upper limit: a shorter duration is also allowed. */
@@ -132,29 +132,6 @@ static void reserve_cleanup(const leasehold_options *o, struct election_settings
         s->renew_interval_ns = s->renew_deadline_ns / 3;
 }
 
-/* The long lease must last for an outage that begins just before a renewal, and for the work to end after it. */
-static int read_outlive(const leasehold_options *o, struct election_settings *s, char message[MESSAGE_MAX])
-{
-    int64_t outage_ns = options_number(o, SETTING_OUTLIVE);
-    const char *why = NULL;
-    if (outage_ns == 0)
-        return 0;
-    if (s->shared_object || s->judged_lease_ns != s->lease_duration_ns)
-        why = "needs a Lease as lock, and no peer-lease: other electors do not wait for the long lease";
-    else if (!options_value(o, SETTING_OUTLIVE_KEY_FILE)[0])
-        why = "needs outlive-key-file: candidates sign their messages to each other";
-    else if (outage_ns < s->lease_duration_ns)
-        why = "must be at least lease-duration";
-    if (why) {
-        snprintf(message, MESSAGE_MAX, "outlive '%s' %s", options_value(o, SETTING_OUTLIVE), why);
-        return LEASEHOLD_ERR_SETTINGS;
-    }
-    int64_t long_ns = outage_ns + s->renew_interval_ns + s->lease_duration_ns;
-    long_ns = long_ns / (PPM - s->rate_error_ppm) * (PPM + s->rate_error_ppm);
-    s->outlive_ns = (long_ns / NS_PER_S + 1) * NS_PER_S;
-    return 0;
-}
-
 /* Returns the durations that follow from `lease_ns` and the other settings. They can break a rule, and have neither the priority nor the
  * long lease. */
 static struct election_settings unchecked_with_lease(const leasehold_options *o, int64_t lease_ns)
@@ -246,7 +223,7 @@ static bool survives_outage(const void *user, int64_t lease_ns)
     const struct outage_goal *goal = user;
     char ignored[MESSAGE_MAX];
     struct election_settings s = unchecked_with_lease(goal->options, lease_ns);
-    bool is_accepted = election_settings_check(&s, NULL) == 0 && read_outlive(goal->options, &s, ignored) == 0;
+    bool is_accepted = election_settings_check(&s, NULL) == 0 && long_lease_add(goal->options, &s, ignored) == 0;
     return is_accepted && election_settings_outage_ns(&s) >= goal->outage_ns;
 }
 
@@ -273,13 +250,9 @@ static void advise_lease(const leasehold_options *o, char message[MESSAGE_MAX])
 static void advise_following(const leasehold_options *o, const struct election_settings_problem *problem, char message[MESSAGE_MAX])
 {
     bool lease_is_short = problem->error == ELECTION_SETTINGS_LEASE_OVER_DEADLINE || problem->error == ELECTION_SETTINGS_NO_TIME_TO_STOP;
-    if (!lease_is_short || !o->values[SETTING_RENEW_DEADLINE].text || stop_time_peers_limit_lease(o))
-        return;
-
-    if (o->values[SETTING_LEASE_DURATION].text)
+    bool are_both_chosen = o->values[SETTING_RENEW_DEADLINE].text && o->values[SETTING_LEASE_DURATION].text;
+    if (lease_is_short && are_both_chosen && !stop_time_peers_limit_lease(o))
         append_text(message, MESSAGE_MAX, "; leave out lease-duration, since its default follows renew-deadline");
-    else if (options_number(o, SETTING_OUTLIVE) > 0)
-        append_text(message, MESSAGE_MAX, "; raise outlive, which limits the lease");
 }
 
 /* ---- the whole ---- */
@@ -300,7 +273,7 @@ static int read_election(const leasehold_options *o, bool advises, struct electi
             advise_following(o, &problem, message);
         return LEASEHOLD_ERR_SETTINGS;
     }
-    if (read_outlive(o, &s, message) < 0)
+    if (long_lease_add(o, &s, message) < 0)
         return LEASEHOLD_ERR_SETTINGS;
     *ret = s;
     return 0;

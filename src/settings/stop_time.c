@@ -21,16 +21,10 @@ static bool is_exempt(const leasehold_options *o)
     return o->traits.keeps_lease || stop_time_peers_limit_lease(o);
 }
 
-static int64_t longest_lease_ns(const leasehold_options *o)
-{
-    int64_t outlive_ns = options_number(o, SETTING_OUTLIVE), valid_ns = settings_table[SETTING_LEASE_DURATION].most;
-    return outlive_ns > 0 ? time_min(outlive_ns, valid_ns) : valid_ns;
-}
-
 /* Lengthens the lease by whole seconds until the kill comes no earlier than `kill_ns`, or the lease has reached its limit. */
-static void grow_until_kill(const leasehold_options *o, int64_t kill_ns, struct election_settings *s)
+static void grow_until_kill(int64_t kill_ns, struct election_settings *s)
 {
-    int64_t longest_ns = longest_lease_ns(o);
+    int64_t longest_ns = settings_table[SETTING_LEASE_DURATION].most;
     while (election_settings_kill_ns(s) < kill_ns && s->lease_duration_ns + NS_PER_S <= longest_ns)
         s->judged_lease_ns = s->lease_duration_ns += NS_PER_S;
 }
@@ -46,7 +40,7 @@ int64_t stop_time_lease_for_deadline(const leasehold_options *o, const struct el
     int64_t wanted_ns = fits_chosen ? chosen_ns : usual_ns;
 
     struct election_settings longer = *s;
-    grow_until_kill(o, s->renew_deadline_ns + wanted_ns, &longer);
+    grow_until_kill(s->renew_deadline_ns + wanted_ns, &longer);
     return longer.lease_duration_ns;
 }
 
@@ -59,7 +53,7 @@ struct election_settings stop_time_fit(const leasehold_options *o, const struct 
     int64_t chosen_ns = options_number(o, SETTING_STOP_TIMEOUT);
     int64_t wanted_ns = chosen_ns > 0 ? chosen_ns : time_min(o->traits.drain_ns, RESERVE_MAX_NS);
     int64_t term_ns = election_settings_term_ns(usual);
-    grow_until_kill(o, term_ns + wanted_ns, &s);
+    grow_until_kill(term_ns + wanted_ns, &s);
 
     s.grown_lease_ns = s.lease_duration_ns - usual->lease_duration_ns;
     if (s.grown_lease_ns > 0)
@@ -84,8 +78,6 @@ bool stop_time_warning(const leasehold_options *o, const struct election_setting
     const char *remedy = "a longer --stop-timeout gives it more, and lengthens the failover";
     if (o->values[SETTING_LEASE_DURATION].text)
         remedy = "leave out --lease-duration to give it more, or choose its time with --stop-timeout";
-    else if (s->lease_duration_ns + NS_PER_S > longest_lease_ns(o))
-        remedy = "raise --outlive, which limits the lease, or choose its time with --stop-timeout";
 
     setting_duration_text(left_ns(s) < TENTH ? left_ns(s) / NS_PER_MS * NS_PER_MS : left_ns(s) / TENTH * TENTH, left);
     setting_duration_text(o->traits.drain_ns, drain);

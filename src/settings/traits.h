@@ -8,6 +8,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* `inject` puts the uid of the Pod into this variable. */
+#define TRAITS_POD_VARIABLE "LEASEHOLD_UID_OF_POD"
+
 struct transport_answer;
 
 struct program_traits {
@@ -24,6 +27,10 @@ struct program_traits {
     /* Where its work runs, see io/local_lock.h. */
     bool work_is_elsewhere; /* in programs that this process did not start */
     bool started_by_init;   /* below a `leasehold run` that is PID 1 of the container */
+
+    /* For the option outlive. */
+    uint64_t pod;       /* digest of the uid of its Pod; 0: not known */
+    uint16_t peer_port; /* in a Pod: the UDP port for messages of other candidates, unless it is taken; 0: any */
 
     /* What the library shows for it. */
     bool shares_terminal;      /* a person runs it at a terminal, where a credential plugin may show its login */

@@ -1,6 +1,8 @@
 #include "wire/heir.h"
 
+#include <leasehold/errors.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "wire/managers.h"
@@ -49,6 +51,8 @@ size_t heir_write(const struct heir_message *m, char ret[HEIR_MESSAGE_MAX])
                              (json_int_t)m->echo.boot_ns, (json_int_t)m->echo.raw_ns);
     if (m->zone)
         json_object_set_new(json, "zone", json_string(object_nonce_text(m->zone, place)));
+    if (m->is_cut_off)
+        json_object_set_new(json, "cutOff", json_true());
     if (m->standbys.at[0][0])
         json_object_set_new(json, "standbys", write_standbys(&m->standbys));
     if (m->withdrawn.ids[0])
@@ -73,6 +77,7 @@ bool heir_parse(const char *text, size_t size, struct heir_message *ret)
         read_standbys(json_object_get(json, "standbys"), &ret->standbys);
         read_ids(json_object_get(json, "withdrawn"), &ret->withdrawn);
         ret->is_able = json_is_true(json_object_get(json, "able"));
+        ret->is_cut_off = json_is_true(json_object_get(json, "cutOff"));
         ret->time = (leasehold_time){ time[0], time[1], 0 };
         ret->echo = (leasehold_time){ echo[0], echo[1], 0 };
         snprintf(ret->identity, sizeof ret->identity, "%s", identity);
@@ -81,47 +86,70 @@ bool heir_parse(const char *text, size_t size, struct heir_message *ret)
     return is_complete && ret->to && ret->from;
 }
 
-int heir_put_address(const struct dialect *d, json_t *object, const char *group, uint64_t nonce, const char *address,
-                     const char *const heirs[RECORD_HEIRS_MAX], bool is_on_one_machine)
+bool heir_peek(const char *text, size_t size, uint64_t *ret_to, uint64_t *ret_from)
 {
-    char number[OBJECT_NONCE_SIZE];
-    json_t *json = json_pack("{s:s, s:s, s:[s*, s*], s:o*}", "nonce", object_nonce_text(nonce, number), "address", address, "heirs",
-                             heirs[0], heirs[1], "oneMachine", is_on_one_machine ? json_true() : NULL);
+    char begin[sizeof "{'to':'','from':''" + 2 * (size_t)OBJECT_NONCE_SIZE] = "", to[OBJECT_NONCE_SIZE], from[OBJECT_NONCE_SIZE];
+    memcpy(begin, text, size < sizeof begin ? size : sizeof begin - 1);
+    if (sscanf(begin, "{\"to\":\"%16[0-9a-f]\",\"from\":\"%16[0-9a-f]", to, from) != 2)
+        return false;
+
+    *ret_to = strtoull(to, NULL, 16);
+    *ret_from = strtoull(from, NULL, 16);
+    return true;
+}
+
+/* NULL adds nothing. Returns false when out of memory. */
+static bool add_text(json_t *json, const char *name, const char *text)
+{
+    return !text || json_object_set_new(json, name, json_string(text)) == 0;
+}
+
+int heir_put_leader(const struct dialect *d, json_t *object, const char *group, const struct heir_leader *leader,
+                    const char *const heirs[RECORD_HEIRS_MAX])
+{
+    char nonce[OBJECT_NONCE_SIZE], pod[OBJECT_NONCE_SIZE], place[OBJECT_NONCE_SIZE];
+    bool shows_reboot = leader->pod && leader->place;
+    const char *key = leader->key[0] ? leader->key : NULL;
+    const char *pod_text = shows_reboot ? object_nonce_text(leader->pod, pod) : NULL;
+    const char *place_text = shows_reboot ? object_nonce_text(leader->place, place) : NULL;
+
+    json_t *json = json_pack("{s:s, s:s, s:[s*, s*], s:o*}", "nonce", object_nonce_text(leader->nonce, nonce), "address", leader->address,
+                             "heirs", heirs[0], heirs[1], "oneMachine", leader->is_on_one_machine ? json_true() : NULL);
+    if (!add_text(json, "key", key) || !add_text(json, "pod", pod_text) || !add_text(json, "place", place_text)) {
+        json_decref(json);
+        return LEASEHOLD_ERR_MEMORY;
+    }
     return note_put_json(d, object, group, HEIR_ADDRESS_NOTE, json);
 }
 
-/* Returns a field of the note `address`, or NULL if the note is not from the leader with this nonce. The caller owns the value. */
-static json_t *read_field(const struct dialect *d, const json_t *object, const char *group, uint64_t nonce, const char *name)
+struct heir_leader heir_read_leader(const struct dialect *d, const json_t *object, const char *group)
 {
     json_t *note = note_read(d, object, group, HEIR_ADDRESS_NOTE);
-    json_t *value = object_nonce(json_object_get(note, "nonce")) == nonce ? json_incref(json_object_get(note, name)) : NULL;
+    const char *address = object_text(json_object_get(note, "address")), *key = object_text(json_object_get(note, "key"));
+    struct heir_leader leader = { .nonce = object_nonce(json_object_get(note, "nonce")),
+                                  .pod = object_nonce(json_object_get(note, "pod")),
+                                  .place = object_nonce(json_object_get(note, "place")),
+                                  .is_on_one_machine = json_is_true(json_object_get(note, "oneMachine")) };
+    snprintf(leader.address, sizeof leader.address, "%s", address ? address : "");
+    if (key && strlen(key) == HEIR_KEY_SIZE - 1)
+        memcpy(leader.key, key, HEIR_KEY_SIZE);
     json_decref(note);
-    return value;
-}
-
-void heir_read_address(const struct dialect *d, const json_t *object, const char *group, uint64_t nonce, char ret[HEIR_ADDRESS_MAX])
-{
-    json_t *value = read_field(d, object, group, nonce, "address");
-    const char *address = object_text(value);
-    snprintf(ret, HEIR_ADDRESS_MAX, "%s", address ? address : "");
-    json_decref(value);
+    return leader;
 }
 
 json_t *heir_read_names(const struct dialect *d, const json_t *object, const char *group, uint64_t nonce)
 {
-    json_t *names = read_field(d, object, group, nonce, "heirs");
-    if (json_is_array(names))
-        return names;
-    json_decref(names);
-    return NULL;
+    json_t *note = note_read(d, object, group, HEIR_ADDRESS_NOTE), *names = json_object_get(note, "heirs");
+    bool is_this_leaders = object_nonce(json_object_get(note, "nonce")) == nonce;
+    names = is_this_leaders && json_is_array(names) ? json_incref(names) : NULL;
+    json_decref(note);
+    return names;
 }
 
-bool heir_read_one_machine(const struct dialect *d, const json_t *object, const char *group, uint64_t nonce)
+const char *heir_port_of(const char *address)
 {
-    json_t *value = read_field(d, object, group, nonce, "oneMachine");
-    bool is_on_one_machine = json_is_true(value);
-    json_decref(value);
-    return is_on_one_machine;
+    const char *colon = strrchr(address, ':');
+    return colon ? colon + 1 : "of outlive-address";
 }
 
 void heir_read_withdrawals(const struct dialect *d, const json_t *object, const char *group, struct withdrawals *ret)
@@ -131,7 +159,7 @@ void heir_read_withdrawals(const struct dialect *d, const json_t *object, const 
     json_decref(note);
 }
 
-int heir_put_withdrawals(const struct dialect *d, json_t *object, const char *group, const struct withdrawals *known, uint64_t seat)
+int heir_put_withdrawals(const struct dialect *d, json_t *object, const char *group, const struct withdrawals *known, uint64_t id)
 {
     struct record r;
     struct record_version version;
@@ -144,7 +172,7 @@ int heir_put_withdrawals(const struct dialect *d, json_t *object, const char *gr
     heir_read_withdrawals(d, object, group, &before);
     struct withdrawals after = before;
     withdrawals_add_needed(&after, &r, known);
-    withdrawals_add(&after, &r, seat);
+    withdrawals_add(&after, &r, id);
     if (memcmp(&before, &after, sizeof after) == 0)
         return 0;
 

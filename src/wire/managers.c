@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "base/digest.h"
+#include "base/time.h"
+#include "base/time_text.h"
 #include "base/words.h"
 #include "wire/note.h"
 #include "wire/object.h"
@@ -105,6 +107,26 @@ void managers_read_author(const json_t *object, struct record_version *version)
     bool lacks_time = spec && !json_object_get(spec, "renewTime");
     if (version->author == 0 && json_array_size(entries) > 0 && lacks_time)
         version->author = RECORD_WITHOUT_TIME;
+}
+
+/* These times are cut to whole seconds. */
+static int64_t latest_us(const json_t *parent, const char *key)
+{
+    const char *text = object_text(json_object_get(parent, key));
+    int64_t us;
+    return text && time_text_parse(text, &us) == 0 ? us + US_PER_S : INT64_MAX;
+}
+
+/* The time of creation counts, too, since a Lease that was created again from a backup can have the old list. */
+int64_t managers_written_us(const json_t *object)
+{
+    const json_t *entries = entries_of(object);
+    for (size_t i = 0; i < json_array_size(entries); i++) {
+        const json_t *entry = json_array_get(entries, i);
+        if (json_object_get(spec_of(entry), RENEW_TIME))
+            return time_max(latest_us(entry, "time"), latest_us(json_object_get(object, "metadata"), "creationTimestamp"));
+    }
+    return INT64_MAX;
 }
 
 bool managers_can_be_short(const json_t *object)

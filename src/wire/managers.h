@@ -17,6 +17,9 @@
 /* Notes in `version` which client has changed spec.renewTime last. */
 void managers_read_author(const json_t *object, struct record_version *version);
 
+/* Returns when spec.renewTime was written at the latest, by the server's clock, in microseconds since 1970. INT64_MAX: not known. */
+int64_t managers_written_us(const json_t *object);
+
 /* Returns true when a write may replace managedFields with one entry that owns only spec.renewTime. This is so for a Lease if every entry
  * is a plain update, and owns nothing but the record and our annotations. Then no other client needs the rest of the list. False when the
  * list is already that short. */

@@ -16,7 +16,7 @@ VERBS = {"kubectl": "annotate|apply|create|delete|drain|edit|label|patch|replace
          "leasehold": "release|resign|transfer"}
 CHANGE = re.compile("|".join(rf"\b{program} (?:-n \S+ )?(?:{verbs})\b(?![^|&\n]*--dry-run)" for program, verbs in VERBS.items()))
 # These blocks change only the server of `leasehold dev`. Each is named by its page and its first words.
-TOURS = {("docs/getting-started.md", "leasehold transfer"), ("docs/members.md", "kubectl run reports-0"), ("docs/outlive.md", "(umask 077; head")}
+TOURS = {("docs/getting-started.md", "leasehold transfer"), ("docs/members.md", "kubectl run reports-0")}
 
 
 def commands_of(text: str) -> str:
@@ -45,9 +45,9 @@ def takes_both_steps(commands: str) -> bool:
 
 
 def skips_the_wait(commands: str) -> bool:
-    """With --outlive, the rollout can wait for a Secret that the reader creates after the block."""
+    """With a key file, the rollout can wait for a Secret that the reader creates after the block."""
     takes_a_step = re.search(r"leasehold inject [^&\n]*--live[^&\n]*\| kubectl apply|helm upgrade [^&\n]*--post-renderer ", commands)
-    return bool(takes_a_step) and "--outlive" not in commands and "&& kubectl rollout status" not in commands
+    return bool(takes_a_step) and "--outlive-key-file" not in commands and "&& kubectl rollout status" not in commands
 
 
 def has(pattern: str) -> Callable[[str], bool]:

@@ -11,6 +11,7 @@ from support.version import VERSION
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 APP = (ROOT / "deploy/app.yaml").read_text()
+KEY_FILE = "--outlive-key-file=/.leasehold/outlive/key"
 IMAGE = f"--image=REGISTRY/leasehold:{VERSION}"
 
 
@@ -59,7 +60,9 @@ def test_this_machine_does_not_count():
     ("--drain-timeout 1m --cleanup /in/the/pod", ["terminationGracePeriodSeconds: 132"]),
     ("--http :9000 -vv --warm", ["containerPort: 9000", " -vv ", " --warm "]),
     ("--warm --warm-announces -- work --warm-announces", ['LEASEHOLD_WARM_ANNOUNCES value: "yes"', "-- work --warm-announces"]),
-    ("--outlive 1h", ["--outlive-key-file=/.leasehold/outlive/key --outlive-address=:14040", "secretName: reports-outlive", "watch update ---"]),
+    ("--outlive 1h", ["--outlive=1h", "verbs: create"]),
+    ("--outlive 0s", ["--outlive=0s"]),
+    (f"--outlive 1h {KEY_FILE}", [KEY_FILE, "--outlive-address=:14040", "secretName: reports-outlive", "watch update ---"]),
     ("-- other 1", ['-- other "1" env']),
 ])
 def test_options_of_run(options, parts):
@@ -163,7 +166,7 @@ def test_min_ready_seconds_follow_later_changes():
     ("-n x", "kubectl or Helm"), ("--context=x", "kubectl or Helm"), ("--token=x", "mount a Secret"), ("--config=/missing", "as options"),
     ("--identity=x", "omit it"), ("--http=127.0.0.1:1", "write :PORT"),
     ("--slots=2 --one-of=a", "cannot be used with"), ("--stop-signal=x", "not a signal"), ("--label-pod=app=x", "another key"),
-    ("--outlive=1s", "at least"), ("--outlive=1h --lock=configmap", "needs a Lease"), ("--outlive=1h --outlive-address=127.0.0.1:1", "write :PORT"),
+    ("--outlive=1s", "at least"), ("--outlive=1h --lock=configmap", "needs a Lease"), ("--outlive-address=127.0.0.1:1", "write :PORT"),
     ("-- \udcff", "UTF-8"),
 ])
 def test_bad_options(options, remedy):
@@ -171,40 +174,60 @@ def test_bad_options(options, remedy):
 
 
 def commands(*words, **more):
-    return [line.strip() for line in call(IMAGE, "--outlive=1h", *words, **more).stderr.splitlines() if line.startswith("  ")]
+    return [line.strip() for line in call(IMAGE, "--outlive=1h", KEY_FILE, *words, **more).stderr.splitlines() if line.startswith("  ")]
 
 
-def test_outlive_prints_the_commands_of_the_manual():
+def test_outlive_needs_no_manual_step():
+    done = call(IMAGE, "--replicas=3", "--outlive=1h")
+    assert "kubectl create" not in done.stderr
+    assert "secret" not in done.stdout.lower()
+
+
+def test_a_key_file_prints_the_commands_of_the_manual():
     key, lease = commands()
-    assert f"{key}\n{lease}\n" in (ROOT / "docs/outlive.md").read_text()
+    assert f"{key}\n{lease}\n" in (ROOT / "docs/reference/outlive.md").read_text()
     assert commands("--outlive-key-file=/own") == [lease]
     assert commands("--slots=2") == [key, *(lease.replace("reports", name) for name in ("reports", "reports-0", "reports-1"))]
     assert commands(text=APP.replace("metadata:", "metadata:\n  namespace: ${LATER}", 1)) == [key, lease]
     key, lease = commands(text=APP.replace("metadata:", "metadata:\n  namespace: default", 1))
     assert f"#   {key}\n#   {lease}\n" in (ROOT / "deploy/outlive.yaml").read_text()
-    assert "cannot name a Secret" in refusal("--outlive=1h", "--one-of=a", text=APP.replace("reports", "a b", 1))
+    assert "cannot name a Secret" in refusal("--outlive=1h", KEY_FILE, "--one-of=a", text=APP.replace("reports", "a b", 1))
 
 
 @pytest.mark.parametrize(("kind", "name"), [("Lease", "reports"), ("Secret", "reports-outlive")])
-def test_outlive_leaves_no_lease_or_key_to_a_tool(kind, name):
-    assert f"kind: {kind}" not in inject("--outlive=1h") + (ROOT / "deploy/outlive.yaml").read_text()
-    assert "pruning" in refusal("--outlive=1h", text=f"{APP}---\nkind: {kind}\nmetadata: {{name: {name}}}\n")
+def test_a_key_file_leaves_no_lease_or_key_to_a_tool(kind, name):
+    assert f"kind: {kind}" not in inject("--outlive=1h", KEY_FILE) + (ROOT / "deploy/outlive.yaml").read_text()
+    assert "pruning" in refusal("--outlive=1h", KEY_FILE, text=f"{APP}---\nkind: {kind}\nmetadata: {{name: {name}}}\n")
 
 
 @pytest.mark.parametrize("kind", ["Deployment", "StatefulSet"])
-def test_outlive_warns_if_the_old_pod_ends_first(kind):
+def test_a_key_file_warns_if_the_old_pod_ends_first(kind):
     original = APP.replace("Deployment", kind)
     for text in original, inject(text=original):
-        assert "no worker runs" in call(IMAGE, "--outlive=1h", text=text).stderr
-        assert "no worker runs" not in call(IMAGE, "--outlive=1h", "--replicas=3", text=text).stderr
+        assert "no worker runs" in call(IMAGE, "--outlive=1h", KEY_FILE, text=text).stderr
+        assert "no worker runs" not in call(IMAGE, "--outlive=1h", KEY_FILE, "--replicas=3", text=text).stderr
+        assert "no worker runs" not in call(IMAGE, "--outlive=1h", text=text).stderr
+
+
+def lines_of(text):
+    return sorted(text.splitlines())
 
 
 def test_outlive_is_switched_on_and_off():
-    off = inject("--replicas=3")
-    on = inject("--outlive=1h", text=off)
-    assert sorted(on.splitlines()) == sorted(inject("--replicas=3", "--outlive=1h").splitlines())
-    assert inject("--outlive=0s", text=on) == off
+    off = inject("--replicas=3", "--outlive=0s")
+    on = inject("--outlive=1h", KEY_FILE, text=off)
+    assert lines_of(on) == lines_of(inject("--replicas=3", "--outlive=1h", KEY_FILE))
+    assert inject("--outlive=0s", text=on) == inject(text=off) == off
+
+
+def test_a_second_pass_keeps_the_key_file_unless_it_is_emptied():
+    on = inject("--replicas=3", "--outlive=1h", KEY_FILE)
+    assert inject("--outlive=2h", text=on) == on.replace("--outlive=1h", "--outlive=2h")
     assert "secretName" not in inject("--outlive-key-file=/own", text=on)
+
+    without = inject("--outlive-key-file=", text=on)
+    assert "--outlive=1h" in without and "key-file" not in without and "secretName" not in without
+    assert "verbs: create" in flat(without)
 
 
 def sync_options(text):

@@ -1,6 +1,9 @@
 """`inject --live` against a small server: its requests, output and messages. tests/unit/cli/test_step.c has each case of the decision."""
 
+import json
+
 import pytest
+from e2e.cli_inject import KEY_FILE
 from e2e.live_world import CLAIM, IMAGE, OPTIONS, SERVICE, WEB, WITH_CLAIM, command_of, of_kind, open_namespace, pod_of, refusal, step, without_uids, workload
 from support.namespace_server import kubeconfig_of
 from support.server import free_port
@@ -60,16 +63,23 @@ def test_a_new_workload_gets_the_first_step_in_a_named_namespace(here):
     assert step(here, [named], GOAL)[0] == here.offline([named])
 
 
-def test_outlive_waits_for_the_second_step_and_its_commands_name_the_cluster(here):
+def test_a_key_file_waits_for_the_second_step_and_its_commands_name_the_cluster(here):
     here.run(WEB)
-    first, said = step(here, [WEB], GOAL, "--outlive=1h")
-    assert without_uids(first) == here.offline([WEB])
+    first, said = step(here, [WEB], GOAL, "--outlive=1h", KEY_FILE)
+    assert without_uids(first) == here.offline([WEB], "--outlive=0s")
     assert not any("create" in line for line in said)
 
     here.run(of_kind("Deployment", first))
-    second, said = step(here, [WEB], GOAL, "--outlive=1h")
-    assert without_uids(second) == here.offline([WEB], GOAL, "--outlive=1h")
+    second, said = step(here, [WEB], GOAL, "--outlive=1h", KEY_FILE)
+    assert without_uids(second) == here.offline([WEB], GOAL, "--outlive=1h", KEY_FILE)
     assert [line.endswith(OPTIONS) for line in said if "kubectl create" in line] == [True, True]
+
+
+def test_the_key_file_of_the_running_workload_is_kept(here):
+    here.run_converted(WEB, GOAL, "--outlive=1h", KEY_FILE)
+    kept = json.dumps(step(here, [WEB], GOAL, "--outlive=2h")[0])
+    assert KEY_FILE in kept and "web-outlive" in kept and '"create"' not in kept
+    assert "key-file" not in json.dumps(step(here, [WEB], GOAL, "--outlive=2h", "--outlive-key-file=")[0])
 
 
 # ---- the cluster ----

@@ -1,5 +1,6 @@
 """`inject --recreate` beside the other options. tests/unit/cli/test_step.c has each rule of --live."""
 import pytest
+from e2e.cli_inject import KEY_FILE
 from e2e.live_world import (
     IMAGE,
     SERVICE,
@@ -53,7 +54,7 @@ def test_the_second_step_only_adds_pods(here, one, replicas):
     assert second["metadata"]["annotations"] == {MARK: "yes"}
 
 
-@pytest.mark.parametrize("options", [(), ("--warm",), ("--slots=2",), ("--no-sidecar", "--stop-signal=TERM"), ("--outlive=1h",)])
+@pytest.mark.parametrize("options", [(), ("--warm",), ("--slots=2",), ("--no-sidecar", "--stop-signal=TERM"), ("--outlive=1h", KEY_FILE)])
 def test_the_option_changes_only_the_strategy(here, options):
     usual, output = (here.offline([WEB], "--replicas=3", *options, *more) for more in ((), ("--recreate",)))
     of_kind("Deployment", usual)["spec"]["strategy"] = RECREATE
@@ -107,7 +108,7 @@ def test_a_stateful_set_is_refused(here, command, option):
 def test_no_advice_assumes_rolling_updates(here):
     assert "then inject with --recreate --replicas 3 for standbys;" in messages(here, [WEB], "--recreate")
     assert "each Pod may need its own node\n" in messages(here, [workload(pod={"hostNetwork": True})], *GOAL)
-    assert "Create them before you apply the output" in messages(here, [WEB], *GOAL, "--outlive=1h")
+    assert "Create them before you apply the output" in messages(here, [WEB], *GOAL, "--outlive=1h", KEY_FILE)
 
 
 # ---- with the cluster ----
@@ -118,7 +119,7 @@ def test_one_command_prints_both_steps(here):
     for replicas in (1, 3):
         objects, said = step(here, [WEB], *GOAL)
         assert mode_of(objects) == ("Recreate", replicas, True)
-        assert len(said) == 2, "the time of a failover, and the step"
+        assert len(said) == 3, "the time of a failover, the outage that is outlived, and the step"
         here.run(of_kind("Deployment", objects))
 
 
@@ -142,7 +143,7 @@ def test_a_stateful_set_is_refused_before_its_first_step(here):
 
 
 def test_a_release_with_outlive_does_not_warn_of_missing_objects(here):
-    here.run_converted(WEB, *GOAL, "--outlive=1h")
+    here.run_converted(WEB, *GOAL, "--outlive=1h", KEY_FILE)
     assert not [line for line in step(here, [WEB], *GOAL, "--outlive=1h")[1] if "warning" in line]
 
 

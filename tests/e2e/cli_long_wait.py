@@ -1,4 +1,4 @@
-"""`--outlive`: each wait for the long lease is reported with a command, and this command ends it. All ways into the wait run at once."""
+"""`--outlive` with a key file: each wait for the long lease is reported with a command, and this command ends it. All ways into the wait run at once."""
 import concurrent.futures
 import contextlib
 import datetime
@@ -101,7 +101,8 @@ class LongWait(Workers):
         for end in (int(sample[2]), datetime.datetime.fromisoformat(until + "+00:00").timestamp()):
             self.assertAlmostEqual(end, time.time() + 3600, delta=300)
 
-        status = self.leasehold("status", way, *lock, env={**self.environment, "LEASEHOLD_LEASE_DURATION": "3s"}).stderr
+        settings = {**self.environment, "LEASEHOLD_LEASE_DURATION": "3s", "LEASEHOLD_OUTLIVE_KEY_FILE": "key"}
+        status = wait_for(lambda: self.leasehold("status", way, *lock, env=settings).stderr, "the hint of status", every_s=0.5)
         doctor = self.leasehold("doctor", way, *lock, "--lease-duration", "3s", *self.option).stdout
         self.assertRegex(doctor, r"until \S+ UTC at the latest")
         self.assertEqual(re.findall(COMMAND, status + doctor), [command, command], status + doctor)
@@ -160,7 +161,7 @@ class LongWait(Workers):
             self.request("PATCH", f"{LEASES}/{name}", {"metadata": {"labels": {"provider": provider}}}, "application/merge-patch+json")
 
         def said(*words):
-            done = self.leasehold(*words, env={**self.environment, "LEASEHOLD_LEASE_DURATION": "4s"})
+            done = self.leasehold(*words, env={**self.environment, "LEASEHOLD_LEASE_DURATION": "4s", "LEASEHOLD_OUTLIVE_KEY_FILE": "key"})
             return done.stdout + done.stderr
 
         for name, content in {"empty": {"metadata": {}, "spec": {}}, "released": RELEASE, "held": record()}.items():

@@ -1,4 +1,4 @@
-"""`--outlive`: the work goes on while the API server is away, and there is still only one worker."""
+"""`--outlive` with a key file: the work goes on while the API server is away, and there is still only one worker."""
 import json
 import subprocess
 import time
@@ -33,12 +33,14 @@ class Outlive(Workers):
         return len(json.loads(self.lease("g")["metadata"]["annotations"]["leasehold.dev/term"]).get("heirs", []))
 
     def work_without_the_server(self) -> None:
-        """The leader a is cut off, and works by the promises of b, which is not."""
+        """The leader a is cut off, and works by the promises of b. So far b could not read the lock either, or it would have given a up."""
         self.work("a", "b")
         self.works("a")
         self.fault(action="refuse", code=500, user_agent="candidate-a")
+        rule = self.fault(action="refuse", code=500, user_agent="candidate-b", verb="get")["rules"][-1]["id"]
         time.sleep(LEASE + 1)
         self.works("a", time.clock_gettime_ns(time.CLOCK_BOOTTIME))
+        self.request("DELETE", f"/leasehold/faults/{rule}")
 
     @pytest.mark.timed
     def test_the_worker_goes_on_without_the_server(self) -> None:
@@ -217,6 +219,3 @@ class Outlive(Workers):
         self.use_default_times()
         run = self.spawn(LEASEHOLD, "run", "missing", "--outlive", "1m", "--outlive-key-file", self.key, "--", "true", stderr=subprocess.PIPE, text=True)
         self.assertIn("does not exist", run.stderr.readline())
-        without_key = self.leasehold("run", "missing", "--outlive", "1m", "--", "true")
-        self.assertEqual(without_key.returncode, 2)
-        self.assertIn("outlive-key-file", without_key.stderr)

@@ -105,7 +105,7 @@ def test_it_refuses_what_inject_refuses() -> None:
 
 def test_it_names_only_the_steps_that_the_check_needs() -> None:
     assert "next step" not in call("preflight", manifests()).stderr
-    said = call("preflight", manifests(), "--outlive=1h").stderr
+    said = call("preflight", manifests(), "--outlive=1h", "--outlive-key-file=/.leasehold/outlive/key").stderr
     assert said.count("next step") == 1 and "kubectl create secret generic web-outlive" in said
 
 

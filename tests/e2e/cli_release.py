@@ -335,7 +335,8 @@ class Release(Workers):
         with open(self.folder / "release.log", "w") as log:
             self.spawn(LEASEHOLD, "release", "g", "--holder-is-dead", "unknown", stderr=log)
         wait_for(lambda: "is released in 1m51s" in self.said(), self.said)
-        hint = wait_for(lambda: re.search("leasehold release .*", self.leasehold("status", "g").stderr), "the hint of status", every_s=1)
+        with_key_file = {**self.environment, "LEASEHOLD_OUTLIVE_KEY_FILE": "key"}
+        hint = wait_for(lambda: re.search("leasehold release .*", self.leasehold("status", "g", env=with_key_file).stderr), "the hint of status", every_s=1)
         self.assertNotIn("--lease-duration", hint[0])
 
     def test_a_declaration_waits_for_the_promises_of_the_heirs(self) -> None:

@@ -21,7 +21,7 @@ static struct doctor_right *need(struct doctor_rights *rights, const char *verb,
 
 static const char *role_file(const struct examination *x)
 {
-    if (x->settings.election.outlive_ns)
+    if (!election_settings_create_lock(&x->settings.election))
         return "deploy/outlive.yaml";
     return x->dialect->shared ? "deploy/rbac-configmap.yaml" : "deploy/rbac.yaml";
 }
@@ -51,7 +51,7 @@ void gather_rights_of_lock(const struct examination *x, struct doctor_rights *ri
     need(rights, "create", d->api_group, d->resource, file, true,
          x->group ? "the lock does not exist, and no candidate can create it" : "no candidate can create a lock")
         ->is_create = true;
-    rights->list[rights->count - 1].is_unwanted = x->settings.election.outlive_ns != 0;
+    rights->list[rights->count - 1].is_unwanted = !election_settings_create_lock(&x->settings.election);
 }
 
 static void need_others(struct examination *x, struct doctor_rights *rights)

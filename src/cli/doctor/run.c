@@ -150,8 +150,7 @@ void doctor_run_advise(const struct doctor_run *run, const struct doctor_latency
      * longer. */
     bool lease_follows = !stop_time_peers_limit_lease(a.options);
     enum setting_id raised = lease_follows ? SETTING_RENEW_DEADLINE : SETTING_LEASE_DURATION;
-    snprintf(ret, DOCTOR_TEXT_MAX,
-             "a longer %s alone does not help: check the server's load, and whether peer-lease or outlive limits the lease",
+    snprintf(ret, DOCTOR_TEXT_MAX, "a longer %s alone does not help: check the server's load, and whether peer-lease limits the lease",
              settings_table[raised].name);
     if (run->error || !(a.options = leasehold_options_copy(a.options)))
         return;

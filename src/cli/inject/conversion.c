@@ -8,6 +8,7 @@
 #include "inject/running.h"
 #include "inject/tree.h"
 #include "settings/locks.h"
+#include "settings/long_lease.h"
 #include "settings/stop_time.h"
 
 _Static_assert((int)INJECT_LONG_STOP_S == (int)STOP_TIME_RESERVE_MAX_S, "the risk begins where the lease stops growing");
@@ -38,6 +39,7 @@ static void derive_needs(const struct run_config *c, const struct arguments *a, 
     needs->locks_are_configmaps = options_dialect(c->options)->shared;
     needs->reads_pods = (c->has_slots || c->one_of) && options_value(c->options, SETTING_SELECTOR)[0];
     needs->writes_events = options_number(c->options, SETTING_KUBERNETES_EVENTS) != 0;
+    needs->outlives = c->election.outlive_ns != 0;
     needs->healthy_s = (c->rollout.healthy_after_ns + NS_PER_S - 1) / NS_PER_S;
     int64_t withheld_ns = time_min(c->supervisor.drain_timeout_ns, run_config_start_limit_ns(c)); /* the stop signal of a starting worker */
     needs->stop_s = (withheld_ns + c->supervisor.drain_timeout_ns) / NS_PER_S + c->options->traits.cleanup_ns / NS_PER_S;
@@ -70,6 +72,8 @@ static bool read_config(const struct call *call, const struct arguments *a, stru
     if (is_valid) {
         derive_needs(&config, a, call->release, needs);
         stop_time_failover_text(config.options, &config.election, is_first_conversion(c), c->failover);
+        if (config.election.outlive_ns)
+            long_lease_price_text(config.options, &config.election, c->outage);
         stop_time_warning(config.options, &config.election, c->short_stop);
     } else {
         cli_log(call->arguments->command->name, "%s", message);
@@ -95,6 +99,7 @@ static bool read_run(const struct call *call, struct conversion *c, struct injec
     bool is_valid = flags_parse(&in_pod, run_flags, true, (int)count, argv, &a, &code);
     if (is_valid) {
         a.values[FLAG_REVISION] = "any"; /* the kubelet replaces the variable */
+        a.options->traits.pod = 1;       /* and sets this one */
         is_valid = flags_rules_apply(&a, print_rule, (void *)(uintptr_t)call) && read_config(call, &a, c, needs);
         flags_free(&a);
     }

@@ -11,6 +11,7 @@ struct conversion {
     bool lacks_image;             /* neither the request nor the input names Leasehold's image */
     bool is_complete;             /* the workload, its command and the options of `run` are known */
     char failover[MESSAGE_MAX];   /* how long a failover takes */
+    char outage[MESSAGE_MAX];     /* which outage the worker outlives, and the price of that; "": none */
     char short_stop[MESSAGE_MAX]; /* a warning that the worker gets less than its drain timeout in an outage; "": none */
     int code;                     /* the exit code */
 };

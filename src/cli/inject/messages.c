@@ -19,6 +19,8 @@ static void print_notes(const struct arguments *a, const struct conversion *c)
         cli_log(a->command->name, "using the image %s; give --image for another one", j->request->default_image);
     if (!j->request->is_preflight)
         cli_log(a->command->name, "%s", c->failover);
+    if (c->outage[0] && !j->request->is_preflight)
+        cli_log(a->command->name, "%s", c->outage);
     if (c->short_stop[0] && !j->names_long_stop)
         cli_log(a->command->name, "warning: %s", c->short_stop);
     TREE_EACH (warning, j->warnings)

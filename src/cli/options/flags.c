@@ -10,6 +10,7 @@
 #include "cli/options/scanner.h"
 #include "cli/output/log.h"
 #include "cli/output/text.h"
+#include "base/digest.h"
 #include "base/nearest.h"
 #include "base/time_text.h"
 
@@ -309,10 +310,20 @@ static void check_variables(const struct arguments *a, const struct setting *fil
     }
 }
 
+/* A `run` that knows its Pod can prove a reboot of its node. So it can afford the default of --outlive. */
+static void read_pod(struct arguments *a)
+{
+    const char *uid = getenv(TRAITS_POD_VARIABLE);
+    bool is_for_run = a->command->traits & (COMMAND_RUNS_CMD | COMMAND_JUDGES_OPTIONS);
+    if (is_for_run && uid && uid[0])
+        a->options->traits.pod = digest_bytes(DIGEST_START, uid, strlen(uid));
+}
+
 /* Loads the file, and then the settings in the environment. Returns false after printing an error. */
 static bool load_settings(struct arguments *a, const struct setting *file_flags)
 {
     leasehold_options *o = a->options;
+    read_pod(a);
     for (size_t i = 0; i < SETTINGS; i++) {
         char variable[SETTING_VARIABLE_MAX];
         bool is_overridden = a->given->values[i].text || setting_in_environment(settings_table[i].name, variable);

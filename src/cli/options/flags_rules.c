@@ -6,6 +6,7 @@
 #include "base/append.h"
 #include "cli/output/log.h"
 #include "settings/locks.h"
+#include "settings/long_lease.h"
 
 #define CANDIDATES "run, candidate, sidecar"
 #define MEMBER_OPTIONS "--selector, --member-pods, --watch-refresh-interval"
@@ -48,7 +49,8 @@ static const struct rule rules[] = {
     { "run", "--member-pods, --watch-refresh-interval", RULE_IDLE_WITHOUT, "--selector", NULL },
     { CANDIDATES, "--check-interval, --check-failures", RULE_IDLE_WITHOUT, "--check", NULL },
     { CANDIDATES ", doctor", "--place", RULE_IDLE_WITHOUT, "--outlive, places in --priority", "write places like zone-a=2,zone-b=1" },
-    { CANDIDATES ", doctor", "--outlive-key-file, --outlive-address", RULE_IDLE_WITHOUT, "--outlive", NULL },
+    { CANDIDATES ", doctor", "--outlive-key-file", RULE_IDLE_WITHOUT, "--outlive", "with a key file, --outlive has no default" },
+    { CANDIDATES ", doctor", "--outlive-address", RULE_IDLE_WITHOUT, "--outlive", NULL },
     { CANDIDATES ", doctor", "--max-clock-skew", RULE_IDLE_WITHOUT, "--peer-lease, --lock=configmap", NULL },
     { "candidate, sidecar", MEMBER_OPTIONS, RULE_IDLE, "", NULL },
     { "status", "--watch", RULE_EXCLUDES, "--all-namespaces, --slots, --timeout, --output=wide, --output=name, --output=yaml", NULL },
@@ -162,7 +164,8 @@ static bool is_job_without_rerun(const struct arguments *a)
 
 static bool outlives(const struct arguments *a)
 {
-    return options_number(a->options, SETTING_OUTLIVE) > 0;
+    bool has_default = !value_of(a, "once-every") && long_lease_outage_ns(a->options) > 0;
+    return has_default || options_number(a->options, SETTING_OUTLIVE) > 0;
 }
 
 static const struct {

@@ -328,6 +328,9 @@ static void take_unchecked(struct run_config *c, const struct arguments *a)
     const char *local_lock = options_value(a->options, SETTING_LOCAL_LOCK);
     c->local_lock = local_lock[0] ? local_lock : NULL;
     c->http = a->values[FLAG_HTTP];
+    const char *port = c->http ? strrchr(c->http, ':') : NULL;
+    if (port) /* a NetworkPolicy needs a fixed number, and this one is known to suit the Pod */
+        c->options->traits.peer_port = (uint16_t)strtoul(port + 1, NULL, 10);
     c->status_file = a->values[FLAG_STATUS_FILE];
 
     c->json = a->json;

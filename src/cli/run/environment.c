@@ -43,9 +43,10 @@ static bool worker_can_call_us(const struct supervisor_options *options, char me
 
 bool run_environment_prepare(const struct supervisor_options *options)
 {
-    char message[MESSAGE_MAX], secrets[SETTINGS][SETTING_VARIABLE_MAX], *changes[PROBES + SETTINGS + 3];
+    char message[MESSAGE_MAX], secrets[SETTINGS][SETTING_VARIABLE_MAX], *changes[PROBES + SETTINGS + 4];
     size_t count = 0;
     changes[count++] = PRE_STOP_VARIABLE;
+    changes[count++] = TRAITS_POD_VARIABLE; /* it would give a `run` below the worker the default of --outlive */
     for (int i = 0; options->in_application && i < PROBES; i++)
         changes[count++] = (char *)(uintptr_t)probe_variables[i];
     for (int i = 0; options->as && i < SETTINGS; i++)

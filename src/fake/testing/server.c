@@ -20,6 +20,7 @@ static void answer_json(struct world *w, struct transport_call *call, int status
                                        .body = text ? text : "",
                                        .body_size = size,
                                        .received = world_now(w),
+                                       .date_us = world_now(w).wall_ns / NS_PER_S * US_PER_S,
                                        .message = "" };
     world_answer(call, &answer);
     free(text);

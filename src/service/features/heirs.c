@@ -1,5 +1,6 @@
 #include "service/features/heirs.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -7,6 +8,7 @@
 #include "base/time.h"
 #include "service/group.h"
 #include "service/features/handover.h"
+#include "service/features/heirs_choice.h"
 #include "service/features/heirs_report.h"
 #include "service/features/rollout.h"
 #include "service/features/withdrawals.h"
@@ -16,12 +18,14 @@
 
 /* A term needs a promise within the renew deadline, and this takes two messages of the standby. So a few can get lost. */
 enum { MESSAGES_IN_A_DEADLINE = 8 };
-enum { SILENT_INTERVALS = 3, MESSAGES_IN_A_SILENCE = 4 };
+enum { MESSAGES_IN_A_SILENCE = 4 };
+/* A standby can see a new term before its leader does, which then ignores the first message. */
+enum { QUICK_TRIES = 3, QUICK_TRIES_IN_A_PAUSE = 16 };
 
-/* Returns for how long an heir may send no new promise. */
-static int64_t silence_ns(const struct heirs *h)
+static int64_t pause_ns(const struct heirs *h)
 {
-    return SILENT_INTERVALS * election_settings(&h->group->election)->renew_interval_ns;
+    int64_t deadline_ns = election_settings(&h->group->election)->renew_deadline_ns;
+    return time_min(deadline_ns / MESSAGES_IN_A_DEADLINE, heirs_silence_ns(h->group) / MESSAGES_IN_A_SILENCE);
 }
 
 static void tell(const struct heirs *h, const char *to, struct heir_message *m)
@@ -35,13 +39,34 @@ static void tell(const struct heirs *h, const char *to, struct heir_message *m)
     peers->send(peers->data, to, text, heir_write(m, text));
 }
 
-/* Returns slot 0 if `g` is its second lock (service/base_group.h), else NULL. */
-static const leasehold_group *slot_of(const leasehold_group *g)
+/* Returns for how long the server has not shown us the lock. */
+static int64_t unanswered_ns(const struct heirs *h, int64_t now_ns)
 {
-    const leasehold_group *slot = g->is_base_group ? g->service->groups : NULL;
-    while (slot && slot->base_group != &g->election)
-        slot = slot->next;
-    return slot;
+    return now_ns - election_known_at(&h->group->election).boot_ns;
+}
+
+static bool reaches_server(const struct heirs *h, int64_t now_ns)
+{
+    return unanswered_ns(h, now_ns) < heirs_silence_ns(h->group);
+}
+
+static bool gives_or_needs_promises(const struct heirs *h)
+{
+    const struct election *e = &h->group->election;
+    const struct record_mark *mark = &election_record(e)->mark;
+    if (heirs_we_lead(h))
+        return mark->heir[0] && !outlive_is_own_heir(mark);
+    return outlive_names(mark->heir, election_seat(e));
+}
+
+/* While a renewal is late, the leader and its heirs find out which of them reach the server. A silent watch does not show that. */
+static void ask_server(struct heirs *h, int64_t now_ns)
+{
+    bool is_in_doubt = gives_or_needs_promises(h) && now_ns - h->renewed_ns > heirs_silence_ns(h->group);
+    if (!is_in_doubt || !reaches_server(h, now_ns))
+        h->reached_ns = now_ns;
+    if (is_in_doubt && unanswered_ns(h, now_ns) >= election_settings(&h->group->election)->renew_interval_ns)
+        group_step(h->group, &(struct election_event){ .kind = ELECTION_READ_NOW });
 }
 
 /* ---- a standby ---- */
@@ -49,7 +74,7 @@ static const leasehold_group *slot_of(const leasehold_group *g)
 /* Returns true if this standby would do the work after the leader's death. A revision that is not proven may be unable to. */
 static bool would_lead(const leasehold_group *g)
 {
-    const leasehold_group *slot = slot_of(g);
+    const leasehold_group *slot = heirs_slot_of(g);
     if (rollout_lacks_proof(g))
         return false;
     if (!slot)
@@ -66,33 +91,34 @@ static bool is_able(const leasehold_group *g, leasehold_time now)
     return would_lead(g) && now.boot_ns - election_known_at(e).boot_ns < election_record(e)->mark.heir_lease_ms * NS_PER_MS;
 }
 
-static void on_timer(struct timer *timer)
+static void send_to_leader(struct heirs *h, leasehold_time now)
 {
-    struct heirs *h = HEAP_OWNER(timer, struct heirs, timer);
     const struct election *e = &h->group->election;
-    leasehold_time now = service_now(h->group->service);
-    if (!h->address[0])
-        return;
-    if (election_state(e) == ELECTION_CANDIDATE) {
-        h->sent = now;
-        tell(h, h->address,
-             &(struct heir_message){
-                 .to = h->leader, .from = election_seat(e), .is_able = is_able(h->group, now), .time = now, .echo = h->promised });
-    }
-
-    int64_t pause_ns = time_min(election_settings(e)->renew_deadline_ns / MESSAGES_IN_A_DEADLINE, silence_ns(h) / MESSAGES_IN_A_SILENCE);
-    timers_set(&h->group->service->timers, timer, now.boot_ns + pause_ns);
+    ask_server(h, now.boot_ns);
+    h->sent = now;
+    tell(h, h->address,
+         &(struct heir_message){
+             .to = h->leader, .from = election_seat(e), .is_able = is_able(h->group, now), .time = now, .echo = h->promised });
 }
 
-static void follow(struct heirs *h, const json_t *object, uint64_t leader)
+static void follow(struct heirs *h, uint64_t leader)
 {
-    leasehold_group *g = h->group;
     if (leader == h->leader)
         return;
+
     h->leader = leader;
+    h->answered_ns = service_now(h->group->service).boot_ns;
     h->sent = h->promised = (leasehold_time){ 0 };
-    heir_read_address(g->lock->dialect, object, g->name, leader, h->address);
-    group_set_timer(g, &h->timer, 0);
+    h->quick_tries = leader ? QUICK_TRIES : 0;
+    snprintf(h->address, sizeof h->address, "%s", leader && h->last.nonce == leader ? h->last.address : "");
+    group_set_timer(h->group, &h->timer, 0);
+}
+
+/* Returns true if only the leader is cut off from the server. Kubernetes will soon take its Pod out of its Service, so an heir should lead.
+ * After an outage, the leader may come back later than we do, so it gets a renew deadline for that. */
+static bool gives_up_leader(const struct heirs *h, const struct heir_message *answer)
+{
+    return answer->is_cut_off && answer->echo.boot_ns - h->reached_ns >= election_settings(&h->group->election)->renew_deadline_ns;
 }
 
 /* The leader has answered our last message. An older answer counts for nothing: a repeated one would keep us waiting for ever. */
@@ -101,79 +127,37 @@ static void on_answer(struct heirs *h, const struct heir_message *m)
     if (m->echo.boot_ns != h->sent.boot_ns || m->echo.raw_ns != h->sent.raw_ns || h->sent.boot_ns == 0)
         return;
     h->sent = (leasehold_time){ 0 };
-    group_step(h->group, &(struct election_event){ .kind = ELECTION_PROMISE_WANTED, .nonce = m->from });
+    h->answered_ns = m->echo.boot_ns;
+    h->quick_tries = 0;
     h->standbys = m->standbys;
-    h->has_promised |= h->has_just_promised;
-    if (h->has_just_promised)
-        h->promised = m->time;
-}
+    if (gives_up_leader(h, m))
+        return;
 
-static void note_promise(leasehold_group *g, const struct election_update *u, int64_t now_ns)
-{
-    struct heirs *h = g->states[FEATURE_HEIRS];
-    (void)now_ns;
-    h->has_just_promised = u->promised;
+    group_step(h->group, &(struct election_event){ .kind = ELECTION_PROMISE_WANTED, .nonce = m->from });
+    if (!h->has_just_promised)
+        return;
+
+    if (h->promised.boot_ns == 0) /* the leader cannot name us until it has the first promise */
+        group_set_timer(h->group, &h->timer, 0);
+    h->has_promised = true;
+    h->promised = m->time;
 }
 
 /* ---- a leader ---- */
 
-static struct known *find_known(struct heirs *h, uint64_t nonce)
+static void name_heirs(struct heirs *h)
 {
-    struct known *oldest = NULL;
-    for (int i = 0; i < HEIRS_KNOWN_MAX; i++) {
-        struct known *k = &h->known[i];
-        if (k->nonce == nonce)
-            return k;
-        /* If there are many standbys, we forget the one with the oldest promise, but no heir. */
-        if (!outlive_names(election_wanted_heirs(&h->group->election), k->nonce) && (!oldest || k->promised_ns < oldest->promised_ns))
-            oldest = k;
-    }
-    *oldest = (struct known){ .nonce = nonce };
-    return oldest;
+    heirs_choice_make(h);
+    heirs_choice_hurry(h);
 }
 
-/* The next owner of slot 0 needs both locks, so the second one has the same processes as heirs. */
-static bool inherits_slot(const struct heirs *h, uint64_t nonce)
-{
-    const leasehold_group *slot = slot_of(h->group);
-    for (int i = 0; slot && i < RECORD_HEIRS_MAX; i++)
-        if ((election_wanted_heirs(&slot->election)[i] & RECORD_NONCE_OF_PROCESS) == (nonce & RECORD_NONCE_OF_PROCESS))
-            return true;
-    return !slot;
-}
-
-/* How much we want it as an heir: in another place or at least on another machine, which do not fail together with ours, and the present
- * heirs before others. 0: it is silent, or has withdrawn. */
-static int rank(const struct heirs *h, const struct known *k, int64_t now_ns, const uint64_t chosen[RECORD_HEIRS_MAX])
+/* The election ignores this promise unless the leader is its own heir. */
+static void promise_to_self(struct heirs *h, leasehold_time now)
 {
     const struct election *e = &h->group->election;
-    if (!k->nonce || outlive_names(chosen, k->nonce) || now_ns - k->heard_ns > silence_ns(h))
-        return 0;
-    if (withdrawals_know(h->group, k->nonce))
-        return 0;
-
-    bool is_elsewhere = k->zone && h->zone && k->zone != h->zone, has_other_machine = k->place != h->group->service->host.peers.place;
-    return 1 + 4 * is_elsewhere + 2 * has_other_machine + outlive_names(election_wanted_heirs(e), k->nonce);
-}
-
-static void choose(struct heirs *h)
-{
-    struct election_event event = { .kind = ELECTION_HEIRS };
-    int64_t now_ns = service_now(h->group->service).boot_ns;
-    if (election_failures(&h->group->election)) /* in an outage, each further heir would only be one more that must promise */
-        return;
-    for (int i = 0; i < RECORD_HEIRS_MAX; i++) {
-        int best = 0;
-        for (int k = 0; k < HEIRS_KNOWN_MAX; k++) {
-            int its = rank(h, &h->known[k], now_ns, event.heirs);
-            if (its <= best || !inherits_slot(h, h->known[k].nonce))
-                continue;
-            best = its;
-            event.heirs[i] = h->known[k].nonce;
-        }
-    }
-    if (memcmp(event.heirs, election_wanted_heirs(&h->group->election), sizeof event.heirs) != 0)
-        group_step(h->group, &event);
+    group_step(h->group, &(struct election_event){ .kind = ELECTION_PROMISED, .nonce = election_seat(e), .sent = now });
+    if (heirs_we_lead(h) && outlive_is_own_heir(&election_record(e)->mark))
+        heirs_log_outage(h);
 }
 
 static void remember_standby(struct heir_standbys *s, const char *address)
@@ -198,40 +182,60 @@ static bool needs_promises(const leasehold_group *g)
  * since it answers a message from before this term, and heirs are named only later. */
 static void on_message(struct heirs *h, const char *from, const struct heir_message *m)
 {
-    struct known *k = find_known(h, m->from);
     int64_t now_ns = service_now(h->group->service).boot_ns;
-    /* A standby that gets no answers repeats its last promise. If we know no earlier one, only its age shows that. We take the age at our
-     * last renewal, since we may have been throttled after it. */
-    bool is_recent = m->echo.boot_ns && election_known_at(&h->group->election).boot_ns - m->echo.boot_ns <= silence_ns(h);
-    bool has_new_promise = k->promised_ns ? m->echo.boot_ns > k->promised_ns : is_recent;
-    k->promised_ns = time_max(k->promised_ns, m->echo.boot_ns);
-    k->awaits_answer = k->awaits_answer || has_new_promise;
-
-    /* While we cannot reach the server either, it is none the worse for being unable to take over. */
-    if ((m->is_able && k->awaits_answer) || election_failures(&h->group->election))
-        k->heard_ns = now_ns;
-    k->place = m->place;
-    k->zone = m->zone;
-    memcpy(k->identity, m->identity, sizeof k->identity);
+    struct known *k = heirs_choice_note(h, m, now_ns);
     if (m->echo.boot_ns)
         group_step(h->group, &(struct election_event){ .kind = ELECTION_PROMISED, .nonce = m->from, .sent = m->echo });
     heirs_log_outage(h);
-    choose(h);
+    name_heirs(h);
     if (!needs_promises(h->group))
         return;
 
     k->awaits_answer = false;
     /* This time must be read before the message leaves: a promise counts from it. */
     tell(h, from,
-         &(struct heir_message){
-             .to = m->from, .from = m->to, .standbys = h->standbys, .time = service_now(h->group->service), .echo = m->time });
+         &(struct heir_message){ .to = m->from,
+                                 .from = m->to,
+                                 .is_cut_off = !reaches_server(h, now_ns),
+                                 .standbys = h->standbys,
+                                 .time = service_now(h->group->service),
+                                 .echo = m->time });
 }
 
 /* ---- both ---- */
 
-static bool renews(const struct election *e)
+static void on_timer(struct timer *timer)
 {
-    return election_state(e) == ELECTION_LEADER || election_state(e) == ELECTION_FINISHING;
+    struct heirs *h = HEAP_OWNER(timer, struct heirs, timer);
+    leasehold_time now = service_now(h->group->service);
+    int64_t next_ns = now.boot_ns + pause_ns(h);
+
+    if (heirs_we_lead(h)) {
+        name_heirs(h);
+        ask_server(h, now.boot_ns);
+        promise_to_self(h, now);
+        if (now.boot_ns < h->settled_ns)
+            next_ns = h->settled_ns;
+    } else if (!h->address[0]) {
+        return;
+    } else if (election_state(&h->group->election) == ELECTION_CANDIDATE) {
+        send_to_leader(h, now);
+        if (h->quick_tries > 0) {
+            h->quick_tries--;
+            next_ns = now.boot_ns + pause_ns(h) / QUICK_TRIES_IN_A_PAUSE;
+        }
+    }
+    timers_set(&h->group->service->timers, timer, next_ns);
+}
+
+static void on_update(leasehold_group *g, const struct election_update *u, int64_t now_ns)
+{
+    struct heirs *h = g->states[FEATURE_HEIRS];
+    h->has_just_promised = u->promised;
+    if (u->started_leading || u->resumed) {
+        heirs_choice_begin(h, now_ns);
+        timers_set(&g->service->timers, &h->timer, h->settled_ns);
+    }
 }
 
 /* Returns true if an operator or another candidate has asked the leader of this record to hand over. It does so by itself, unless it cannot
@@ -248,28 +252,43 @@ static void heirs_look(leasehold_group *g, json_t *object, const struct record *
     struct heirs *h = g->states[FEATURE_HEIRS];
     const struct record_mark *mark = &record->mark;
     h->has_seen_lock = h->has_seen_lock || object;
+    if (record->renew_us != h->stamp_us)
+        h->renewed_ns = h->reached_ns = service_now(g->service).boot_ns;
+    h->stamp_us = record->renew_us;
+    if (record_has_marked_holder(record) && mark->heir_lease_ms && mark->nonce != h->last.nonce)
+        h->last = heir_read_leader(g->lock->dialect, object, g->name);
+
     if (election_state(&g->election) == ELECTION_LEADER) {
         heirs_log_outage(h);
         heirs_log(h);
         heirs_log_spread(h);
     } else {
-        h->outage_ns = h->alone_ns = h->one_machine_ns = 0;
+        h->outage_ns = h->heirless_ns = h->one_machine_ns = 0;
         memset(h->logged, 0, sizeof h->logged);
     }
-    if (renews(&g->election))
-        choose(h);
+    if (heirs_we_lead(h))
+        heirs_choice_make(h);
+
     bool is_led = record_has_marked_holder(record) && mark->heir_lease_ms && mark->nonce != election_nonce(&g->election) &&
                   !is_asked_to_leave(g, object, record);
-    follow(h, object, is_led ? mark->nonce : 0);
+    follow(h, is_led ? mark->nonce : 0);
 }
 
-static void note_missing_lock(leasehold_group *g, const json_t *object)
+static void note_missing_lock(leasehold_group *g)
 {
-    if (object)
-        return;
-    lock_warn_group(g->lock, g,
-                    "the lock does not exist, and with the option outlive nobody creates it: `leasehold doctor` prints the command");
+    if (!election_settings_create_lock(election_settings(&g->election)))
+        lock_warn_group(g->lock, g,
+                        "the lock does not exist, and with outlive-key-file nobody creates it: `leasehold doctor` prints the command");
     heirs_look(g, NULL, &(struct record){ .kind = RECORD_ABSENT });
+}
+
+static void after_record(leasehold_group *g, const json_t *object)
+{
+    struct heirs *h = g->states[FEATURE_HEIRS];
+    if (!object)
+        note_missing_lock(g);
+    else if (heirs_we_lead(h))
+        heirs_choice_hurry(h);
 }
 
 /* Does nothing if the message is for another group. */
@@ -280,15 +299,29 @@ static void deliver(struct heirs *h, const char *from, const struct heir_message
         if (m->to != election_record(e)->mark.nonce)
             return;
         withdrawals_receive(h->group, &m->withdrawn);
-        if (renews(e))
-            choose(h);
+        if (heirs_we_lead(h))
+            heirs_choice_make(h);
     } else if (m->to == election_seat(e) && m->from == h->leader) {
         on_answer(h, m);
     } else if (m->to == election_nonce(e)) {
         remember_standby(&h->standbys, from);
-        if (renews(e))
+        if (heirs_we_lead(h))
             on_message(h, from, m);
     }
+}
+
+const char *heirs_key(leasehold_service *s, const char *text, size_t size)
+{
+    uint64_t to, from;
+    if (!heir_peek(text, size, &to, &from))
+        return NULL;
+
+    for (leasehold_group *g = s->groups; g; g = g->next) {
+        const struct heirs *h = g->states[FEATURE_HEIRS];
+        if (h && h->last.key[0] && (to == h->last.nonce || from == h->last.nonce))
+            return h->last.key;
+    }
+    return NULL;
 }
 
 void heirs_receive(leasehold_service *s, const char *from, const char *text, size_t size)
@@ -307,7 +340,12 @@ static int heirs_open(leasehold_group *g, const leasehold_options *o)
     const char *place = options_value(o, SETTING_PLACE);
     h->group = g;
     h->zone = place[0] ? digest_bytes(DIGEST_START, place, strlen(place)) : 0;
+    h->is_chosen = options_number(o, SETTING_OUTLIVE) > 0;
     h->timer.fn = on_timer;
+
+    h->own = (struct heir_leader){ .nonce = election_nonce(&g->election), .pod = o->traits.pod, .place = g->service->host.peers.place };
+    if (election_settings(&g->election)->without_key_file)
+        snprintf(h->own.key, sizeof h->own.key, "%016" PRIx64 "%016" PRIx64, service_random(g->service), service_random(g->service));
     return 0;
 }
 
@@ -322,8 +360,8 @@ const struct feature heirs_feature = {
     .is_used = heirs_are_used,
     .open = heirs_open,
     .on_record = heirs_look,
-    .after_record = note_missing_lock,
-    .on_update = note_promise,
+    .after_record = after_record,
+    .on_update = on_update,
     .before_write = heirs_put,
     .fill_metrics = heirs_count,
     .close = heirs_close,

@@ -30,6 +30,7 @@ enum {
     FEATURE_PREEMPTION,        /* --priority */
     FEATURE_WITHDRAWALS,       /* --outlive */
     FEATURE_HEIRS,             /* --outlive */
+    FEATURE_RECORD_AGE,        /* --outlive without a key file */
     FEATURE_LONG_WAIT,         /* a wait for the long lease of --outlive */
     FEATURE_ONCE_EVERY,        /* --once-every */
     FEATURE_POD_LABEL,         /* --label-pod */
@@ -42,8 +43,8 @@ enum {
 };
 
 extern const struct feature other_locks_feature, restored_feature, handover_feature, rollout_feature, preemption_feature,
-    withdrawals_feature, heirs_feature, long_wait_feature, once_every_feature, pod_label_feature, kubernetes_events_feature,
-    label_repair_feature, reminder_feature, late_work_feature, relief_feature, stop_note_feature;
+    withdrawals_feature, heirs_feature, record_age_feature, long_wait_feature, once_every_feature, pod_label_feature,
+    kubernetes_events_feature, label_repair_feature, reminder_feature, late_work_feature, relief_feature, stop_note_feature;
 
 /* Features depend on groups, so the code of a group reads this list from leasehold_group.features. */
 extern const struct feature *const feature_list[FEATURES];

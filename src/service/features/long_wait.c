@@ -5,7 +5,9 @@
 #include "base/command_text.h"
 #include "base/time_text.h"
 #include "election/declared.h"
+#include "service/features/heirs_state.h"
 #include "service/group.h"
+#include "service/lock.h"
 #include "service/metrics.h"
 
 /* ---- the command ---- */
@@ -31,6 +33,8 @@ void long_wait_command(const struct long_wait_lock *lock, char ret[MESSAGE_MAX])
 
 /* ---- a candidate ---- */
 
+#define WAITING "%s: waiting for the long lease until %.19s UTC (%s), since the last leader may work without the API server"
+
 struct long_wait {
     leasehold_group *group;
     struct timer timer;
@@ -38,6 +42,9 @@ struct long_wait {
     int64_t renew_us, end_ns;  /* of the record and of the wait, at the last step */
     int64_t due_ns;            /* CLOCK_BOOTTIME from which the wait is reported; 0: it is a short one */
     bool has_holder;           /* of that record; without one, the command is another */
+    bool has_seen_renewal;     /* so this candidate is not new */
+    uint64_t leader;           /* the last one that had heirs */
+    bool leader_lacks_key_file;
     bool is_logged;
 };
 
@@ -61,7 +68,7 @@ static bool is_waiting(const leasehold_group *g, int64_t now_ns)
     return is_due && sees_lock;
 }
 
-/* Returns the end of the wait in microseconds since 1970. */
+/* Returns the end of the wait in microseconds since 1970. The command is "" if none may be advised. */
 static int64_t describe(const leasehold_group *g, char ret_command[MESSAGE_MAX])
 {
     leasehold_time now = service_now(g->service);
@@ -70,22 +77,25 @@ static int64_t describe(const leasehold_group *g, char ret_command[MESSAGE_MAX])
                                    .name = g->lock_name,
                                    .record = election_record(&g->election),
                                    .lease_ns = short_lease_ns(g) };
-    long_wait_command(&lock, ret_command);
+    ret_command[0] = '\0';
+    if (!election_settings(&g->election)->without_key_file && !wait_of(g)->leader_lacks_key_file)
+        long_wait_command(&lock, ret_command);
     return time_sum(now.wall_ns, wait_of(g)->end_ns - now.boot_ns) / 1000;
 }
 
 static void log_once(leasehold_group *g, int64_t now_ns)
 {
-    char command[MESSAGE_MAX], until[TIME_TEXT_MICRO_SIZE];
+    char command[MESSAGE_MAX], left[SETTING_DURATION_MAX], until[TIME_TEXT_MICRO_SIZE];
     if (wait_of(g)->is_logged || !is_waiting(g, now_ns))
         return;
 
     wait_of(g)->is_logged = true;
     time_text_format(describe(g, command), until);
-    service_log(
-        g->service, LEASEHOLD_LOG_WARNING,
-        "%s: waiting for the long lease until %.19s UTC, since the last leader may work without the API server; if it is dead, run `%s`",
-        g->name, until, command);
+    setting_duration_text((wait_of(g)->end_ns - now_ns) / NS_PER_S * NS_PER_S, left);
+    if (command[0])
+        service_log(g->service, LEASEHOLD_LOG_WARNING, WAITING "; if it is dead, run `%s`", g->name, until, left, command);
+    else
+        service_log(g->service, LEASEHOLD_LOG_WARNING, WAITING "; " LONG_WAIT_PATIENCE, g->name, until, left);
 }
 
 static void on_timer(struct timer *timer)
@@ -104,14 +114,36 @@ static void set_due(leasehold_group *g, int64_t due_ns)
     timers_set(&g->service->timers, &w->timer, due_ns ? due_ns : LEASEHOLD_NEVER);
 }
 
+static bool names_other_heirs(const struct election *e)
+{
+    const struct record *r = election_record(e);
+    return record_has_marked_holder(r) && r->mark.heir[0] && !outlive_names(r->mark.heir, election_seat(e));
+}
+
 static bool is_long(const leasehold_group *g, int64_t wait_ns)
 {
+    if (names_other_heirs(&g->election) && wait_ns > short_lease_ns(g)) /* also if the age of the record has shortened it */
+        return true;
+
     int64_t own_ns = election_settings(&g->election)->outlive_ns, seen_ns = wait_of(g)->long_ns;
     bool is_own = own_ns && wait_ns >= own_ns;
     return is_own || (seen_ns && wait_ns >= seen_ns);
 }
 
-/* Every first start has this wait, so only a lease that has grown needs an explanation. */
+/* Returns from when a long wait is reported. Each standby that is no heir begins one at each renewal, so only silence shows a fault. */
+static int64_t report_at(const leasehold_group *g, int64_t end_ns, int64_t now_ns)
+{
+    const struct election *e = &g->election;
+    const struct long_wait *w = wait_of(g);
+    bool knows_living_heirs = w->has_seen_renewal && !outlive_is_own_heir(&election_record(e)->mark);
+    if (knows_living_heirs) /* one of them has taken over by then */
+        return time_sum(now_ns, time_sum(short_lease_ns(g), short_lease_ns(g) / 3));
+
+    int64_t age_ns = names_other_heirs(e) ? time_max(w->long_ns - (end_ns - now_ns), 0) : 0;
+    return time_sum(now_ns, time_max(heirs_silence_ns(g) - age_ns, 0));
+}
+
+/* Every first start with a key file has this wait, so only a lease that has grown needs an explanation. */
 static void log_wait_on_empty_lease(leasehold_group *g, int64_t wait_ns)
 {
     const struct election_settings *s = election_settings(&g->election);
@@ -142,8 +174,8 @@ static void long_wait_step(leasehold_group *g, const struct election_update *u, 
     bool is_new_record = r->renew_us != w->renew_us || record_has_marked_holder(r) != w->has_holder;
     if (end_ns != w->end_ns || is_new_record) {
         bool waits_long = end_ns == w->end_ns ? w->due_ns != 0 : is_long(g, end_ns - now_ns);
-        int64_t failover_ns = time_sum(short_lease_ns(g), short_lease_ns(g) / 3); /* a living heir has taken over by then */
-        set_due(g, waits_long ? time_sum(now_ns, failover_ns) : 0);
+        w->has_seen_renewal = w->has_seen_renewal || (w->has_holder && r->renew_us > w->renew_us);
+        set_due(g, waits_long ? report_at(g, end_ns, now_ns) : 0);
         if (!waits_long)
             log_wait_on_empty_lease(g, end_ns - now_ns);
         w->end_ns = end_ns;
@@ -151,6 +183,16 @@ static void long_wait_step(leasehold_group *g, const struct election_update *u, 
         w->has_holder = record_has_marked_holder(r);
     }
     log_once(g, now_ns);
+}
+
+static void long_wait_look(leasehold_group *g, json_t *object, const struct record *record)
+{
+    struct long_wait *w = wait_of(g);
+    if (!record->mark.heir[0] || record->mark.nonce == w->leader)
+        return;
+
+    w->leader = record->mark.nonce;
+    w->leader_lacks_key_file = heir_read_leader(g->lock->dialect, object, g->name).key[0] != '\0';
 }
 
 static void long_wait_count(const leasehold_group *g, struct metrics_row *row)
@@ -166,6 +208,7 @@ static void long_wait_close(leasehold_group *g)
 
 const struct feature long_wait_feature = {
     .size = sizeof(struct long_wait),
+    .on_record = long_wait_look,
     .on_update = long_wait_step,
     .fill_metrics = long_wait_count,
     .close = long_wait_close,

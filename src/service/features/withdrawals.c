@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "service/features/heirs_report.h"
+#include "service/features/heirs_state.h"
 #include "service/group.h"
 #include "service/lock.h"
 #include "wire/managers.h"
@@ -34,8 +34,27 @@ static int64_t patience_ns(const leasehold_group *g)
 /* Returns true if candidates that only read the lock would wait longer than we do. */
 static bool has_news(const struct withdrawal_news *n)
 {
-    const struct record *r = election_record(&n->group->election);
-    return withdrawals_cover(&n->known, r) && !withdrawals_cover(&n->noted, r);
+    return withdrawals_cover(&n->known, election_record(&n->group->election)) && !withdrawals_show_record(n->group);
+}
+
+static uint64_t objection(const leasehold_group *g)
+{
+    return withdrawal_objection(election_record(&g->election)->mark.nonce);
+}
+
+/* A leader that hears of no standby is its own heir, so we would wait for the long lease. Returns true if it has renewed for a whole renew
+ * deadline without answering us, as when a NetworkPolicy blocks UDP. */
+static bool must_object(const struct withdrawal_news *n)
+{
+    const struct election *e = &n->group->election;
+    const struct heirs *h = n->group->states[FEATURE_HEIRS];
+    bool is_unheard = h->leader && h->renewed_ns - h->answered_ns >= election_settings(e)->renew_deadline_ns;
+    return is_unheard && outlive_is_own_heir(&election_record(e)->mark) && !withdrawals_show_objection(n->group);
+}
+
+static bool has_to_write(const struct withdrawal_news *n)
+{
+    return has_news(n) || must_object(n);
 }
 
 static void send_to_all(const struct withdrawal_news *n)
@@ -102,6 +121,14 @@ static bool would_delay_our_term(const struct withdrawal_news *n)
     return !g->lingers && election_turn_ns(&g->election) <= seen_ns;
 }
 
+/* Returns what the note gets beside the known withdrawals, or 0. */
+static uint64_t further_id(const struct withdrawal_news *n)
+{
+    if (n->group->lingers) /* a renewal that is under way may name our seat, and we will not see it any more */
+        return election_seat(&n->group->election);
+    return must_object(n) ? objection(n->group) : 0;
+}
+
 static void on_read(void *user, const struct transport_answer *a)
 {
     static const struct transport_handler handler = { .on_answer = on_written };
@@ -115,8 +142,7 @@ static void on_read(void *user, const struct transport_answer *a)
     if (a->outcome != TRANSPORT_ANSWERED || a->status != 200 || object_parse(a->body, a->body_size, &object) < 0)
         return;
 
-    /* A renewal that is under way may name our seat, and we will not see it any more. */
-    int added = heir_put_withdrawals(g->lock->dialect, object, g->name, &n->known, g->lingers ? election_seat(&g->election) : 0);
+    int added = heir_put_withdrawals(g->lock->dialect, object, g->name, &n->known, further_id(n));
     object_drop_managed_fields(object);
     char *body = added > 0 ? object_dump(object, &size) : NULL;
     if (body)
@@ -149,7 +175,8 @@ static void spread(struct withdrawal_news *n, int64_t now_ns)
     int64_t pause_ns = next_pause_ns(n);
     n->next_try_ns = now_ns + pause_ns / 2 + (int64_t)(service_random(g->service) % (uint64_t)pause_ns); /* heirs often end together */
 
-    send_to_all(n);
+    if (n->known.ids[0])
+        send_to_all(n);
     if (!n->call && (g->lingers || may_write(&g->election)))
         request(n, NULL, &handler);
 }
@@ -183,7 +210,7 @@ static void set_timer(struct withdrawal_news *n)
     int64_t at = withdraw_at(n);
     if (g->lingers)
         at = time_min(n->next_try_ns, n->give_up_ns);
-    else if (has_news(n))
+    else if (has_to_write(n))
         at = time_min(at, time_max(n->next_try_ns, service_now(g->service).boot_ns));
     timers_set(&g->service->timers, &n->timer, at);
 }
@@ -209,7 +236,7 @@ static void on_timer(struct timer *timer)
         give_up(n);
     if (now_ns >= withdraw_at(n))
         take_new_seat(g);
-    if (g->lingers || has_news(n))
+    if (g->lingers || has_to_write(n))
         spread(n, now_ns);
     set_timer(n);
 }
@@ -269,6 +296,18 @@ bool withdrawals_know(const leasehold_group *g, uint64_t seat)
     return withdrawals_have(&n->known, seat) || withdrawals_have(&n->noted, seat);
 }
 
+bool withdrawals_show_record(const leasehold_group *g)
+{
+    const struct withdrawal_news *n = g->states[FEATURE_WITHDRAWALS];
+    return withdrawals_cover(&n->noted, election_record(&g->election));
+}
+
+bool withdrawals_show_objection(const leasehold_group *g)
+{
+    const struct withdrawal_news *n = g->states[FEATURE_WITHDRAWALS];
+    return withdrawals_have(&n->noted, objection(g));
+}
+
 void withdrawals_receive(leasehold_group *g, const struct withdrawals *received)
 {
     struct withdrawal_news *n = g->states[FEATURE_WITHDRAWALS];
@@ -286,12 +325,23 @@ static void on_record(leasehold_group *g, json_t *object, const struct record *r
     withdrawals_add_ended(&n->known, record, g->service->predecessors, ELECTION_PREDECESSORS_MAX);
 }
 
+/* A Pod never leaves its machine. So a leader that ran in our Pod under another boot ID has ended with that boot. */
+static bool has_ended_by_reboot(const struct heir_leader *leader, const struct heir_leader *own)
+{
+    bool ran_in_our_pod = own->pod && leader->pod == own->pod;
+    bool are_boots_known = own->place && leader->place;
+    return ran_in_our_pod && are_boots_known && leader->place != own->place;
+}
+
 static void after_record(leasehold_group *g, const json_t *object)
 {
-    const struct withdrawal_news *n = g->states[FEATURE_WITHDRAWALS];
+    struct withdrawal_news *n = g->states[FEATURE_WITHDRAWALS];
+    const struct heirs *h = g->states[FEATURE_HEIRS];
     if (!object)
         return;
 
+    if (has_ended_by_reboot(&h->last, &h->own))
+        withdrawals_add_ended(&n->known, election_record(&g->election), &h->last.nonce, 1);
     if (withdrawals_know(g, election_seat(&g->election))) /* the numbers of a process repeat after 65,536 */
         take_new_seat(g);
     shorten_wait(g, &n->known);

@@ -350,7 +350,7 @@ static bool follow_advice(int lease_s, const char *timing, const char *others, i
 
     snprintf(set, sizeof set, "set %s to ", raised);
     const char *value = strstr(advice, set);
-    bool is_limited = strstr(others, "--peer-lease") || strstr(others, "--outlive=30s");
+    bool is_limited = strstr(others, "--peer-lease");
     if (!value) {
         if (!is_limited)
             fail_msg("%s at %d ms: %s", words, latency_ms, advice);
@@ -469,13 +469,14 @@ static void a_lock_whose_holder_has_heirs(void **state)
     found(&r, DOCTOR_WARN, "a and its heirs b and c run on one machine: if it is lost, no worker runs for 60m", "another machine");
     l.facts.record.renew_us = NOW_US - 300 * SECOND_US;
     snprintf(l.wait, sizeof l.wait, "candidates wait");
-    snprintf(l.command, sizeof l.command, "leasehold release");
+    snprintf(l.wait_advice, sizeof l.wait_advice, "run `leasehold release`");
     doctor_judge_lock(&l, &r);
     found(&r, DOCTOR_WARN, "Lease g: the work of a may go on until", "`leasehold release`");
     l.facts.record.renew_us = NOW_US - 3700 * SECOND_US;
     doctor_judge_lock(&l, &r);
     found(&r, DOCTOR_WARN, "Lease g: candidates wait", "`leasehold release`");
     l.status = 404;
+    l.must_exist = true;
     doctor_judge_lock(&l, &r);
     found(&r, DOCTOR_FAIL, "no candidate creates it", "deploy/outlive.yaml");
 }

@@ -134,14 +134,13 @@ static void the_default_lease_grows_with_the_time_to_stop(void **state)
         { "g --lock=configmap", 20, 15000, NULL },
         { "g --peer-lease=15s", 15, 10000, NULL },
         { "g --peer-lease=15s --max-clock-skew=0s", 15, 10200, NULL },
-        /* The three limits. */
+        /* --outlive is no limit. */
+        { "g" OUTLIVE("15s"), 37, 10200, NULL },
+        { "g --stop-timeout=12s" OUTLIVE("20s"), 24, 11000, NULL },
+        /* The two limits. */
         { "g --lease-duration=15s", 15, 10200, "only 4s to stop, not its drain timeout of 25s; leave out --lease-duration" },
         { "g --lease-duration=60s", 60, 52000, "only 6.3s" },
         { "g --lease-duration=150s", 150, 112000, NULL },
-        { "g" OUTLIVE("37s"), 37, 10200, NULL },
-        { "g" OUTLIVE("36s"), 36, 10200, "only 24.5s to stop, not its drain timeout of 25s; raise --outlive" },
-        { "g" OUTLIVE("15s"), 15, 10200, "raise --outlive" },
-        { "g --stop-timeout=12s" OUTLIVE("20s"), 20, 7100, NULL },
         { "g --drain-timeout=280s", 297, 10200, NULL },
         { "g --drain-timeout=281s", 297, 10200, "a longer --stop-timeout" },
         { "g --drain-timeout=1h --stop-timeout=400s", 419, 10200, NULL },

@@ -38,6 +38,7 @@
 struct example {
     const char *input; /* NULL: an unconverted Deployment with one replica */
     const char *option, *value;
+    bool has_key_file; /* for --outlive */
     int replicas;
     enum inject_recreate recreate;
     const char *workload, *pods; /* of the cluster */
@@ -77,7 +78,7 @@ static void describe(const char *input, const struct step_facts *f, const struct
         append_text(ret, MESSAGE_MAX, " %s", tree_text(j.workload, "spec.strategy.type"));
     if (tree_get(j.workload, "spec.replicas"))
         append_text(ret, MESSAGE_MAX, " %d", (int)tree_number(j.workload, "spec.replicas", 0));
-    if (tree_get(j.options, "--outlive"))
+    if (tree_is(j.options, "--outlive", "1h"))
         append_text(ret, MESSAGE_MAX, " outlive");
     const char *mark = tree_annotation(j.workload, "leasehold.dev/recreate");
     if (mark[0] && strcmp(mark, "no") != 0)
@@ -97,6 +98,8 @@ static void decide(struct example e, char ret[MESSAGE_MAX])
     struct inject_request request = { .image = "leasehold", .workload = "app", .replicas = e.replicas, .step = INJECT_UNDECIDED };
     request.recreate = e.recreate;
     request.options = e.option ? json_pack("{ss}", e.option, e.value) : json_object();
+    if (e.has_key_file)
+        tree_set(request.options, "--outlive-key-file", json_string("/key"));
     convert(text, &request, &input);
 
     struct step_facts f = { .input = &input,
@@ -196,12 +199,15 @@ static void at_0_the_input_decides(void **state)
     EXPECT(SECOND, .input = DEPLOYMENT("", PLAIN), .replicas = 3, .workload = off);
 }
 
-static void with_replicas_outlive_waits_for_the_second_step(void **state)
+#define OUTLIVE .option = "--outlive", .value = "1h", .has_key_file = true
+
+static void with_replicas_and_a_key_file_outlive_waits_for_the_second_step(void **state)
 {
     (void)state;
-    EXPECT(FIRST, .option = "--outlive", .value = "1h", .replicas = 3, .workload = DEPLOYMENT("", PLAIN));
-    EXPECT(SECOND " outlive", .option = "--outlive", .value = "1h", .replicas = 3, .workload = DEPLOYMENT(RECREATE, LOCKED));
-    EXPECT(FIRST " outlive", .option = "--outlive", .value = "1h", .workload = DEPLOYMENT("", PLAIN));
+    EXPECT(FIRST, OUTLIVE, .replicas = 3, .workload = DEPLOYMENT("", PLAIN));
+    EXPECT(SECOND " outlive", OUTLIVE, .replicas = 3, .workload = DEPLOYMENT(RECREATE, LOCKED));
+    EXPECT(FIRST " outlive", OUTLIVE, .workload = DEPLOYMENT("", PLAIN));
+    EXPECT(FIRST " outlive", .option = "--outlive", .value = "1h", .replicas = 3, .workload = DEPLOYMENT("", PLAIN));
 }
 
 #define RUNNING(words) .workload = DEPLOYMENT("replicas: 3, ", RUNS(words)), .pods = POD(RUNS(words))
@@ -408,7 +414,6 @@ static void nothing_is_guessed(void **state)
 
 #define YES .recreate = INJECT_RECREATE_YES
 #define NO .recreate = INJECT_RECREATE_NO
-#define OUTLIVE .option = "--outlive", .value = "1h"
 #define THREE "replicas: 3, "
 #define MARKED_IN(status, spec, pod) WORKLOAD("Deployment", "app, annotations: {leasehold.dev/recreate: 'yes'}", spec BY_LABEL, pod, status)
 #define MARKED(spec, pod) MARKED_IN(ROLLED_OUT, RECREATE spec, pod)
@@ -467,7 +472,7 @@ static void the_annotation_counts_only_with_recreate(void **state)
 static void a_quick_second_release_is_no_first_step(void **state)
 {
     (void)state;
-    static const char ends_pods[] = AWAITS_PODS(THREE, RUNS("app, --outlive=1h"));
+    static const char ends_pods[] = AWAITS_PODS(THREE, RUNS("app, --outlive=1h, --outlive-key-file=/key"));
     static const char is_unseen[] = MARKED_IN("observedGeneration: 1, updatedReplicas: 3", RECREATE THREE, LOCKED);
     EXPECT("second Recreate 3 outlive marked", YES, OUTLIVE, .replicas = 3, .workload = ends_pods);
     EXPECT("second Recreate 3 outlive marked", OUTLIVE, .replicas = 3, .workload = is_unseen);
@@ -589,7 +594,7 @@ int main(void)
         cmocka_unit_test(a_stateful_set_has_one_pod_until_the_proof),
         cmocka_unit_test(without_replicas_a_converted_workload_stays_as_it_is),
         cmocka_unit_test(at_0_the_input_decides),
-        cmocka_unit_test(with_replicas_outlive_waits_for_the_second_step),
+        cmocka_unit_test(with_replicas_and_a_key_file_outlive_waits_for_the_second_step),
         cmocka_unit_test(the_lock_counts_and_not_its_options),
         cmocka_unit_test(in_application_must_not_change),
         cmocka_unit_test(in_application_may_stay_in_other_words),

@@ -23,16 +23,16 @@ static const char *const state_names[ELECTION_STATES] = {
 /* Rows: the state before. Columns: events in the order of enum election_event_kind. READ shows another holder, WATCHED a
  * release, WRITTEN what was written (or, where nothing is under way, another holder). */
 static const enum election_state after[ELECTION_STATES][ELECTION_EVENT_KINDS] = {
-    /*        BEGIN CLOCK READ RFAIL WATCH GONE UP DOWN WRITTEN CONFL REFUS UNKN RESIGN CLOSE STOPPED EXTREF TURN STAND PAUSED PROGRESS HEIRS WANTED PROMISED ELSEWHERE WITHDRAW WITHDRAWN RENEW */
-    [N] =  { C, N, N, N, N, N, N, N, N, N, N, N, N, X, N, N, N, N, N, N, N, N, N, N, N, N, N },
-    [O] =  { O, O, O, O, O, O, O, O, O, O, O, O, O, X, O, O, O, O, O, O, O, O, O, O, O, O, O },
-    [C] =  { C, C, C, C, C, C, C, C, L, C, C, C, R, R, C, C, C, C, C, C, C, C, C, C, C, C, C },
-    [L] =  { L, L, S_, L, S_, L, L, L, L, L, L, L, F, F, R, S_, L, L, L, L, L, L, L, S_, L, L, L },
-    [F] =  { F, F, S_, F, S_, F, F, F, F, F, F, F, F, F, R, F, F, F, S_, F, F, F, F, S_, F, F, F },
-    [S_] = { S_, S_, S_, S_, S_, S_, S_, S_, S_, S_, S_, S_, S_, S_, C, S_, S_, S_, P, S_, S_, S_, S_, S_, S_, S_, S_ },
-    [P] =  { P, P, S_, P, S_, P, P, P, L, P, P, P, S_, S_, C, P, P, P, P, P, P, P, P, S_, P, P, P },
-    [R] =  { R, R, R, R, R, R, R, R, X, R, R, R, R, R, R, R, R, R, R, R, R, R, R, R, R, R, R },
-    [X] =  { X, X, X, X, X, X, X, X, X, X, X, X, X, X, X, X, X, X, X, X, X, X, X, X, X, X, X },
+    /*        BEGIN CLOCK READ RFAIL WATCH GONE UP DOWN WRITTEN CONFL REFUS UNKN RESIGN CLOSE STOPPED EXTREF TURN STAND PAUSED PROGRESS HEIRS WANTED PROMISED ELSEWHERE WITHDRAW WITHDRAWN RENEW READNOW AGED */
+    [N] =  { C, N, N, N, N, N, N, N, N, N, N, N, N, X, N, N, N, N, N, N, N, N, N, N, N, N, N, N, N },
+    [O] =  { O, O, O, O, O, O, O, O, O, O, O, O, O, X, O, O, O, O, O, O, O, O, O, O, O, O, O, O, O },
+    [C] =  { C, C, C, C, C, C, C, C, L, C, C, C, R, R, C, C, C, C, C, C, C, C, C, C, C, C, C, C, C },
+    [L] =  { L, L, S_, L, S_, L, L, L, L, L, L, L, F, F, R, S_, L, L, L, L, L, L, L, S_, L, L, L, L, L },
+    [F] =  { F, F, S_, F, S_, F, F, F, F, F, F, F, F, F, R, F, F, F, S_, F, F, F, F, S_, F, F, F, F, F },
+    [S_] = { S_, S_, S_, S_, S_, S_, S_, S_, S_, S_, S_, S_, S_, S_, C, S_, S_, S_, P, S_, S_, S_, S_, S_, S_, S_, S_, S_, S_ },
+    [P] =  { P, P, S_, P, S_, P, P, P, L, P, P, P, S_, S_, C, P, P, P, P, P, P, P, P, S_, P, P, P, P, P },
+    [R] =  { R, R, R, R, R, R, R, R, X, R, R, R, R, R, R, R, R, R, R, R, R, R, R, R, R, R, R, R, R },
+    [X] =  { X, X, X, X, X, X, X, X, X, X, X, X, X, X, X, X, X, X, X, X, X, X, X, X, X, X, X, X, X },
 };
 
 /* Brings a stage into each state, with a write under way in those that write. */

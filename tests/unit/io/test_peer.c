@@ -49,10 +49,31 @@ static void hear(void *user, const char *from, const char *text, size_t size)
     snprintf(heard_from, sizeof heard_from, "%s", from);
 }
 
+/* `user` is the key, which does not sign messages that begin with '?'. */
+static const char *find_key(void *user, const char *text, size_t size)
+{
+    return size > 0 && text[0] == '?' ? NULL : user;
+}
+
+static int try_open(const char *at, const char *server, const char *key_file, struct peer **ret)
+{
+    return peer_open(loop, &(struct peer_config){ .at = at, .server = server, .key_file = key_file, .on_message = hear }, ret, sentence);
+}
+
 static struct peer *opened(const char *at, const char *server, const char *key_file)
 {
     struct peer *p;
-    assert_int_equal(peer_open(loop, at, server, key_file, hear, NULL, &p, sentence), 0);
+    assert_int_equal(try_open(at, server, key_file, &p), 0);
+    return p;
+}
+
+static struct peer *opened_optional(const char *at, const char *server, char *found_key)
+{
+    struct peer *p;
+    struct peer_config config = {
+        .at = at, .server = server, .key_file = "", .is_optional = true, .find_key = find_key, .on_message = hear, .user = found_key
+    };
+    assert_int_equal(peer_open(loop, &config, &p, sentence), 0);
     return p;
 }
 
@@ -116,16 +137,53 @@ static void test_only_the_key_signs(void **state)
     peer_close(b);
 }
 
+static void test_without_a_key_file_each_message_has_its_key(void **state)
+{
+    (void)state;
+    char ours[] = "a key from a lock", theirs[] = "fedcba9876543210";
+    struct peer *a = opened_optional("127.0.0.1:0", "", ours), *b = opened_optional("127.0.0.1:0", "", ours);
+    struct peer *stranger = opened_optional("127.0.0.1:0", "", theirs), *with_file = opened("127.0.0.1:0", "", key);
+    peer_send(stranger, peer_address(a), "hello", 5);
+    peer_send(with_file, peer_address(a), "?hello", 6);
+    peer_send(b, peer_address(with_file), "hello", 5);
+    peer_send(b, peer_address(a), "?hello", 6);
+    turn();
+    assert_string_equal(heard, "");
+
+    peer_send(b, peer_address(a), "hello", 5);
+    turn();
+    assert_string_equal(heard, "hello");
+    peer_close(a);
+    peer_close(b);
+    peer_close(stranger);
+    peer_close(with_file);
+}
+
+static void test_an_optional_port_that_is_taken_is_replaced(void **state)
+{
+    (void)state;
+    struct peer *a = opened("127.0.0.1:0", "", key);
+    const char *taken = strchr(peer_address(a), ':');
+    struct peer *by_number = opened_optional(taken, "http://127.0.0.1", NULL),
+                *by_name = opened_optional(taken, "https://api.invalid", NULL);
+    assert_int_equal(peer_locate(by_name, "127.0.0.1", sentence), 0);
+    assert_non_null(strstr(peer_address(by_number), "127.0.0.1:"));
+    assert_non_null(strstr(peer_address(by_name), "127.0.0.1:"));
+    peer_close(a);
+    peer_close(by_number);
+    peer_close(by_name);
+}
+
 static void test_wrong_settings_are_explained(void **state)
 {
     (void)state;
     struct peer *p;
     char short_key[64];
     write_key(short_key, "0123456789abcde\n");
-    assert_int_equal(peer_open(loop, "", "http://127.0.0.1", short_key, hear, NULL, &p, sentence), LEASEHOLD_ERR_OPTION);
+    assert_int_equal(try_open("", "http://127.0.0.1", short_key, &p), LEASEHOLD_ERR_OPTION);
     assert_non_null(strstr(sentence, "at least 16"));
-    assert_int_equal(peer_open(loop, "", "http://127.0.0.1", "/tmp/no/key", hear, NULL, &p, sentence), LEASEHOLD_ERR_SYSTEM);
-    assert_int_equal(peer_open(loop, ":port", "https://api.example.com", key, hear, NULL, &p, sentence), LEASEHOLD_ERR_OPTION);
+    assert_int_equal(try_open("", "http://127.0.0.1", "/tmp/no/key", &p), LEASEHOLD_ERR_SYSTEM);
+    assert_int_equal(try_open(":port", "https://api.example.com", key, &p), LEASEHOLD_ERR_OPTION);
     assert_non_null(strstr(sentence, "10.1.2.9:4041"));
     assert_null(p);
     unlink(short_key);
@@ -151,6 +209,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_wildcard_is_never_the_address, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_port_in_use_is_tried_again, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_only_the_key_signs, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_without_a_key_file_each_message_has_its_key, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_an_optional_port_that_is_taken_is_replaced, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_wrong_settings_are_explained, set_up, tear_down),
         cmocka_unit_test(test_signatures_are_those_of_the_standard),
     };

@@ -16,7 +16,7 @@ static void ignore_message(void *context, bool is_error, const char *message)
     (void)context, (void)is_error, (void)message;
 }
 
-bool command_line_read(struct command_line *line, const char *words)
+static bool read_in_pod(struct command_line *line, const char *words, uint64_t pod)
 {
     static const struct command run = { .name = "run",
                                         .usage = "run GROUP",
@@ -31,8 +31,15 @@ bool command_line_read(struct command_line *line, const char *words)
     for (char *word = strtok_r(line->text, " ", &rest); word && count < COMMAND_WORDS_MAX - 1; word = strtok_r(NULL, " ", &rest))
         line->words[count++] = word;
 
-    return flags_parse(&run, run_flags, true, count, line->words, &line->arguments, &code) &&
-           flags_rules_apply(&line->arguments, ignore_message, NULL) && run_config_read(&line->arguments, &line->config, message) == 0;
+    if (!flags_parse(&run, run_flags, true, count, line->words, &line->arguments, &code))
+        return false;
+    line->arguments.options->traits.pod = pod;
+    return flags_rules_apply(&line->arguments, ignore_message, NULL) && run_config_read(&line->arguments, &line->config, message) == 0;
+}
+
+bool command_line_read(struct command_line *line, const char *words)
+{
+    return read_in_pod(line, words, 0);
 }
 
 void command_line_free(struct command_line *line)
@@ -54,8 +61,12 @@ static void on_log(void *copy, int level, const char *line)
     const struct copy *c = copy;
     if (c->stage->on_log)
         c->stage->on_log(line);
-    if (level <= LEASEHOLD_LOG_WARNING)
-        copy_log(c, line);
+    if (level > LEASEHOLD_LOG_WARNING)
+        return;
+
+    copy_log(c, line);
+    if (c->stage->on_warning)
+        c->stage->on_warning(line);
 }
 
 static void trace(struct copy *c, const char *word)
@@ -180,7 +191,7 @@ void copy_configure(struct stage *s, struct copy *c, const char *name, const cha
     c->stage = s;
     snprintf(c->name, sizeof c->name, "%s", name);
     snprintf(text, sizeof text, "%s --identity %s", words, name);
-    STAGE_EXPECT(s, command_line_read(&c->line, text));
+    STAGE_EXPECT(s, read_in_pod(&c->line, text, c->pod));
     STAGE_EXPECT(s, c->line.config.group_count <= STAGE_GROUPS_MAX);
 }
 

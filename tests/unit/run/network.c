@@ -1,4 +1,5 @@
 /* What lies between a copy and the server or its peers. */
+#include <stdio.h>
 #include <string.h>
 
 #include "library/connection.h"
@@ -100,18 +101,26 @@ static leasehold_time read_clocks(void *member)
     return now;
 }
 
+/* Returns the key with which the real host signs or checks a message, or NULL if it drops the message. */
+static const char *key_for(const struct copy *c, const char *text, size_t size)
+{
+    return c->line.config.election.without_key_file ? heirs_key(c->elector.service, text, size) : "";
+}
+
 static void send_datagram(void *copy, const char *to, const char *text, size_t size)
 {
     const struct copy *c = copy;
     struct stage *s = c->stage;
     (void)to;
-    if (!reaches_peers(c))
+    const char *key = reaches_peers(c) ? key_for(c, text, size) : NULL;
+    if (!key)
         return;
 
     STAGE_EXPECT(s, s->datagram_count < STAGE_DATAGRAMS_MAX);
     struct datagram *d = &s->datagrams[s->datagram_count++];
     memcpy(d->text, text, size);
     d->size = size;
+    snprintf(d->key, sizeof d->key, "%s", key);
 }
 
 void network_connect(struct copy *c)
@@ -166,11 +175,17 @@ static bool disturb(struct world *w, struct transport_call *call)
     return true;
 }
 
+static bool accepts(const struct copy *c, const struct datagram *d)
+{
+    const char *key = reaches_peers(c) && !c->is_deaf_to_peers ? key_for(c, d->text, d->size) : NULL;
+    return key && strcmp(key, d->key) == 0;
+}
+
 static void deliver_datagrams(struct stage *s)
 {
     for (int i = 0; i < s->datagram_count; i++)
         for (struct copy *c = s->copies; c < s->copies + STAGE_COPIES_MAX; c++)
-            if (reaches_peers(c) && !c->is_deaf_to_peers)
+            if (accepts(c, &s->datagrams[i]))
                 heirs_receive(c->elector.service, ADDRESS, s->datagrams[i].text, s->datagrams[i].size);
     s->datagram_count = 0;
 }

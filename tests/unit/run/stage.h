@@ -35,7 +35,8 @@ void command_line_free(struct command_line *line);
 struct copy {
     /* Set by the test, at any time. */
     struct program program;
-    uint64_t machine;             /* for --outlive; read at the start */
+    uint64_t machine;             /* its boot ID, for --outlive; read at the start */
+    uint64_t pod;                 /* its Pod's uid, which gives it the default of --outlive; read at the start */
     int64_t wall_offset_ns;       /* its wall clock is ahead of the server's by this */
     bool is_cut_from_server;      /* requests and watches get no answer */
     bool is_cut_from_peers;       /* datagrams are lost */
@@ -76,20 +77,22 @@ struct copy {
 struct datagram {
     char text[HEIR_MESSAGE_MAX];
     size_t size;
+    char key[HEIR_KEY_SIZE]; /* that has signed it; "": the key file, which all copies share */
 };
 
 struct stage {
     /* Set by the test. */
     unsigned seed;
-    int step_ms;                      /* 0: STAGE_STEP_MS */
-    const char *about;                /* printed with a failure; may be NULL */
-    void (*on_log)(const char *line); /* gets the library's log; may be NULL */
-    bool has_foreign_writes;          /* the test edits locks, so that they need not name the copy that works */
-    int failing_percent;              /* of the requests; the others are answered a step late */
-    int failing_status;               /* the answer to them */
-    int write_ms;                     /* the server applies an update after this time, unless the client has given it up */
-    bool refuses_watches;             /* also ends the open ones */
-    bool holds_datagrams;             /* they wait, as in the socket of a throttled process */
+    int step_ms;                          /* 0: STAGE_STEP_MS */
+    const char *about;                    /* printed with a failure; may be NULL */
+    void (*on_log)(const char *line);     /* gets the library's log; may be NULL */
+    void (*on_warning)(const char *line); /* gets only its warnings and errors; may be NULL */
+    bool has_foreign_writes;              /* the test edits locks, so that they need not name the copy that works */
+    int failing_percent;                  /* of the requests; the others are answered a step late */
+    int failing_status;                   /* the answer to them */
+    int write_ms;                         /* the server applies an update after this time, unless the client has given it up */
+    bool refuses_watches;                 /* also ends the open ones */
+    bool holds_datagrams;                 /* they wait, as in the socket of a throttled process */
 
     leasehold_service *server; /* for the functions of leasehold/testing.h */
     struct copy copies[STAGE_COPIES_MAX];
@@ -122,7 +125,7 @@ bool stage_is_traced(const struct stage *s);
 /* Lets the server hang, or answer the requests that still wait. */
 void stage_hang(struct stage *s, bool hangs);
 
-/* As kubectl does. With --outlive, no candidate creates its Lease. `patch` is a merge patch. */
+/* As kubectl does. With --outlive-key-file, no candidate creates its Lease. `patch` is a merge patch. */
 void stage_create_lease(struct stage *s, const char *name);
 void stage_patch_lease(struct stage *s, const char *name, const char *patch);
 

@@ -18,6 +18,7 @@
 #include "wire/object.h"
 
 enum { OWN_PLACE = SCRIPT_PLACE, B = 0xb0b0000, C = 0xca70000, D = 0xda70000 };
+enum { QUICK_MS = 240 };
 
 static struct script *w;
 static leasehold_group *g;
@@ -39,7 +40,8 @@ static char *lock(unsigned version, uint64_t heir)
     json_object_set_new(metadata, "resourceVersion", json_string(number));
     if (heir) {
         assert_int_equal(dialect_lease.put(o, "g", &r, "b"), 0);
-        assert_int_equal(heir_put_address(&dialect_lease, o, "g", B, "10.0.0.2:4041", (const char *const[RECORD_HEIRS_MAX]){ "g" }, false),
+        assert_int_equal(heir_put_leader(&dialect_lease, o, "g", &(struct heir_leader){ .nonce = B, .address = "10.0.0.2:4041" },
+                                         (const char *const[RECORD_HEIRS_MAX]){ "g" }),
                          0);
     } else {
         struct record released;
@@ -102,18 +104,25 @@ static void receive(uint64_t from, const char *address, uint64_t place, leasehol
     heirs_receive(w->s, address, text, heir_write(&m, text));
 }
 
+/* The first messages to a leader follow each other quickly, and only the last one can be answered. */
+static void begin_as_standby(void)
+{
+    begin(1);
+    for (int i = 0; i < 3; i++)
+        script_advance(w, QUICK_MS / 3);
+}
+
 static void test_a_standby_promises_and_says_so_in_its_next_message(void **state)
 {
     (void)state;
     const leasehold_time asked = { 77, 78, 0 };
-    begin(1);
-    script_turn(w);
+    begin_as_standby();
     struct heir_message first = told();
     assert_string_equal(w->told_to, "10.0.0.2:4041");
     assert_int_equal(first.to, B);
     assert_int_equal(first.echo.boot_ns, 0);
     int64_t wait_ns = election_expires_at(&g->election).boot_ns;
-    script_advance(w, 1000);
+    script_advance(w, 1000 - QUICK_MS);
     receive(C, "10.0.0.3:1", 1, asked, first.time); /* it does not lead */
     assert_int_equal(election_expires_at(&g->election).boot_ns, wait_ns);
     receive(B, "10.0.0.2:4041", 1, asked, first.time);
@@ -121,7 +130,6 @@ static void test_a_standby_promises_and_says_so_in_its_next_message(void **state
     script_advance(w, 1000);
     receive(B, "10.0.0.2:4041", 1, asked, first.time); /* the same again: somebody repeats it */
     assert_int_equal(election_expires_at(&g->election).boot_ns, wait_ns + 1000000000);
-    script_advance(w, 3000);
     assert_int_equal(told().echo.boot_ns, asked.boot_ns);
     assert_int_equal(told().echo.raw_ns, asked.raw_ns);
     end();
@@ -237,7 +245,7 @@ static void test_a_leader_names_heirs_on_other_machines_first(void **state)
     assert_int_equal(told().time.boot_ns, w->now.boot_ns);
     receive(C, "10.0.0.3:1", OWN_PLACE + 1, time, w->now);
     receive(D, "10.0.0.4:1", OWN_PLACE + 2, time, w->now);
-    script_advance(w, 3400);
+    script_advance(w, 500); /* the first heirs do not wait for the renew interval */
     struct call *put = script_take(w, "PUT", "/leases/g");
     assert_non_null(strstr(put->body, "000000000ca70000"));
     assert_non_null(strstr(put->body, "000000000da70000"));
@@ -361,12 +369,11 @@ static void test_nobody_promises_to_a_leader_that_is_asked_to_hand_over(void **s
 static void test_only_an_exact_answer_gets_a_promise(void **state)
 {
     (void)state;
-    begin(1);
-    script_turn(w);
+    begin_as_standby();
     leasehold_time sent = told().time, other = sent;
     other.raw_ns++;
     int64_t wait_ns = election_expires_at(&g->election).boot_ns;
-    script_advance(w, 1000);
+    script_advance(w, 1000 - QUICK_MS);
 
     heirs_receive(w->s, "10.0.0.2:4041", "{", 1);
     receive(B, "10.0.0.2:4041", 1, once, other);

@@ -51,6 +51,11 @@ static void heirs_only_with_the_option(void **state)
     free(text);
     rows[1] = (struct metrics_row){ .group = "b", .outlives = true, .heirs = 2, .is_on_one_machine = true, .outlive_ns = 1500000000 };
     text = written(rows, 2);
+    assert_null(strstr(text, "heirs"));
+    has(text, "leasehold_outlive_seconds{name=\"b\"} 1.5\n");
+    free(text);
+    rows[1].reports_heirs = true;
+    text = written(rows, 2);
     has(text, "# TYPE leasehold_heirs gauge\nleasehold_heirs{name=\"b\"} 2\n");
     has(text, "# TYPE leasehold_outlive_seconds gauge\nleasehold_outlive_seconds{name=\"b\"} 1.5\n");
     has(text, "# TYPE leasehold_on_one_machine gauge\nleasehold_on_one_machine{name=\"b\"} 1\n");

@@ -58,8 +58,7 @@ static bool is_reported(void)
     struct place place = server_place(g);
     struct world *w = host_enter(p.server);
     json_t *note = note_read(place.dialect, server_lock(w, &place), g->name, HEIR_ADDRESS_NOTE);
-    EXPECT(&p,
-           heir_read_one_machine(place.dialect, server_lock(w, &place), g->name, election_nonce(&g->election)) == row.is_on_one_machine);
+    EXPECT(&p, heir_read_leader(place.dialect, server_lock(w, &place), g->name).is_on_one_machine == row.is_on_one_machine);
     EXPECT(&p, json_object_size(note) == 3U + row.is_on_one_machine); /* renewals of a healthy group have no field for it */
     json_decref(note);
     host_leave(w);

@@ -81,13 +81,25 @@ static void a_silence_is_reported_once_after_the_time_of_the_heirs(void **state)
 {
     (void)state;
     begin("1h");
-    show(1, HEIR, 19);
+    show(1, HEIR, 3);
+    show(2, HEIR, 19);
     assert_int_equal(lines + seconds_left(), 0);
     script_advance(w, 81000);
     assert_int_equal(lines, 1);
     assert_int_equal(seconds_left(), 3500);
-    show(2, HEIR, 1);
+    show(3, HEIR, 1);
     assert_int_equal(seconds_left(), 0);
+}
+
+static void a_new_candidate_reports_a_silence_after_three_renew_intervals(void **state)
+{
+    (void)state;
+    begin("1h");
+    show(1, HEIR, 9);
+    assert_int_equal(lines + seconds_left(), 0);
+    script_advance(w, 1000);
+    assert_int_equal(lines, 1);
+    expect_logged("(59m50s), since the last leader may work without the API server; if it is dead, run `leasehold release g");
 }
 
 static void a_withdrawal_ends_the_report(void **state)
@@ -285,6 +297,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(a_silence_is_reported_once_after_the_time_of_the_heirs, end),
+        cmocka_unit_test_teardown(a_new_candidate_reports_a_silence_after_three_renew_intervals, end),
         cmocka_unit_test_teardown(a_withdrawal_ends_the_report, end),
         cmocka_unit_test_teardown(an_edit_of_the_holder_is_reported_again, end),
         cmocka_unit_test_teardown(an_heir_reports_nothing, end),

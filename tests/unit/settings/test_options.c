@@ -162,8 +162,6 @@ static void the_inequalities_are_told_in_numbers(void **state)
     contradicts("renew-deadline = 14.3s\npeer-lease = 15s",
                 "renew-deadline 14.3s leaves no time to stop the work before the lease expires: with "
                 "lease-duration 15s it must be less than 13.7s");
-    contradicts("renew-deadline = 40s\noutlive = 30s\noutlive-key-file = k",
-                "lease-duration 30s must be longer than renew-deadline 40s; raise outlive, which limits the lease");
     contradicts("lease-duration = 2s\nrenew-deadline = 1s\nretry-period = 100ms\nkill-margin = 1990ms",
                 "lease-duration 2s leaves no time to work: clock-rate-error, kill-margin and stop-timeout take all of it" FOLLOWS);
     contradicts("lease-duration = 15500ms", "lease-duration is 15.5s, but a Lease records whole seconds: write 2s to 24h");

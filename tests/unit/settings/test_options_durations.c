@@ -132,7 +132,7 @@ static void the_default_lease_follows_the_renew_deadline(void **state)
         { "renew-deadline = 12s\nlease-duration = 15s", 15, 2202 },
         { "renew-deadline = 12s\npeer-lease = 15s", 15, 1712 },
         { "renew-deadline = 17s\nlock = configmap", 20, 1612 },
-        { "renew-deadline = 12s\noutlive = 15s\noutlive-key-file = k", 15, 2202 },
+        { "renew-deadline = 12s\noutlive = 15s\noutlive-key-file = k", 17, 4000 },
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         struct election_settings s = settle(rows[i].text);
@@ -281,7 +281,6 @@ static void a_refusal_names_a_lease_only_if_one_helps(void **state)
         { CHOSEN "stop-timeout = 84675s", ADVICE "86400s is enough)" },
         { CHOSEN "stop-timeout = 84680s", "" },
         { "stop-timeout = 24h", "" },
-        { "stop-timeout = 30s\noutlive = 30s\noutlive-key-file = key", "" },
         { CHOSEN "stop-timeout = 30s\noutlive = 44s\noutlive-key-file = key", "" },
         { "stop-timeout = 30s\npeer-lease = 15s", "" },
         { CHOSEN "stop-timeout = 30s\nrenew-deadline = 5s", "" },
