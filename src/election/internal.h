@@ -77,7 +77,8 @@ const struct election_own_write *writes_find(const struct election *e, leasehold
 bool writes_is_named(const struct election *e, const struct record *r);
 /* The record of `w` was seen in `version`: `w` becomes the last acknowledged write. */
 void writes_acknowledge(struct election *e, const struct election_own_write *w, const struct record_version *version);
-/* Remembers in which object an unanswered create was applied. Call it with every record that was received, also with an outdated one. */
+/* Remembers in which object an unanswered create was applied, and recalls a forgotten renewal. Call it with every record that was received,
+ * also with an outdated one. */
 void writes_note_object(struct election *e, const struct record *r, const struct record_version *version);
 /* Forgets the writes that can no longer be applied, as the known version proves. */
 void writes_settle(struct election *e);

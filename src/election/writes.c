@@ -108,16 +108,45 @@ void writes_acknowledge(struct election *e, const struct election_own_write *w, 
         e->writes.acknowledged.epoch = e->writes.epoch;
 }
 
-void writes_note_object(struct election *e, const struct record *r, const struct record_version *version)
-{
-    for (int i = 0; i < ELECTION_UNANSWERED_MAX && writes_is_named(e, r); i++)
-        if (e->writes.unanswered[i].stamp_us == r->renew_us && !e->writes.unanswered[i].base.uid[0])
-            memcpy(e->writes.unanswered[i].base.uid, version->uid, sizeof version->uid);
-}
-
 static bool is_create(const struct election_own_write *w)
 {
     return w->base.resource_version == 0;
+}
+
+/* Returns the slot of the first renewal that can still be applied, or -1. It is never forgotten, and stands for later ones that are. */
+static int first_open_renewal(const struct election *e)
+{
+    int first = -1;
+    for (int i = 0; i < ELECTION_UNANSWERED_MAX; i++) {
+        const struct election_own_write *w = &e->writes.unanswered[i];
+        bool is_renewal = w->stamp_us && w->purpose == ELECTION_RENEW && !is_create(w);
+        bool is_open = is_renewal && write_may_apply(e, w) && w->epoch == e->writes.epoch;
+        if (is_open && (first < 0 || w->stamp_us < e->writes.unanswered[first].stamp_us))
+            first = i;
+    }
+    return first;
+}
+
+/* If `r` is the record of a forgotten write, the first open renewal takes its timestamp. That renewal was sent earlier, so the term does
+ * not last too long (rule "count from the send"). */
+static void recall_forgotten(struct election *e, const struct record *r)
+{
+    int first = first_open_renewal(e);
+    if (first < 0 || !writes_is_named(e, r) || with_stamp(e, r->renew_us))
+        return;
+
+    struct election_own_write *w = &e->writes.unanswered[first];
+    bool is_of_later_write = r->renew_us > time_max(w->stamp_us, e->writes.reusable.stamp_us);
+    if (is_of_later_write && r->renew_us <= e->writes.last_stamp_us)
+        w->stamp_us = r->renew_us;
+}
+
+void writes_note_object(struct election *e, const struct record *r, const struct record_version *version)
+{
+    recall_forgotten(e, r);
+    for (int i = 0; i < ELECTION_UNANSWERED_MAX && writes_is_named(e, r); i++)
+        if (e->writes.unanswered[i].stamp_us == r->renew_us && !e->writes.unanswered[i].base.uid[0])
+            memcpy(e->writes.unanswered[i].base.uid, version->uid, sizeof version->uid);
 }
 
 bool write_may_apply(const struct election *e, const struct election_own_write *w)
@@ -205,16 +234,17 @@ bool writes_has_room(const struct election *e)
 
 static uint32_t free_slot(struct election *e)
 {
-    uint32_t oldest = 0;
+    int kept = first_open_renewal(e);
+    uint32_t oldest = kept == 0 ? 1 : 0;
     for (uint32_t i = 0; i < ELECTION_UNANSWERED_MAX; i++) {
         if (!e->writes.unanswered[i].stamp_us)
             return i;
-        if (e->writes.unanswered[i].sent.boot_ns < e->writes.unanswered[oldest].sent.boot_ns)
+        if ((int)i != kept && e->writes.unanswered[i].sent.boot_ns < e->writes.unanswered[oldest].sent.boot_ns)
             oldest = i;
     }
 
-    /* The oldest write is forgotten. If it is applied after all, its record counts as another holder's, and this
-     * candidate waits until it expires. */
+    /* The oldest other write is forgotten. Without an open renewal that stands for it, its record would count as another holder's, and this
+     * candidate would wait until it expires. */
     writes_keep_stamp(e, &e->writes.unanswered[oldest]);
     return oldest;
 }

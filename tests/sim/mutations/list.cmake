@@ -56,3 +56,9 @@ mutation(leading_while_asleep 500 suspend service)
 mutation(compaction_ignored 500 all service)
 mutation(fields_of_others_dropped 500 all service --lock lease)
 mutation(labels_lost_in_protobuf 500 all service --lock lease)
+
+# More renewals have no answer than the election remembers.
+trace_mutation(forgotten_renewal_is_foreign election rules)
+trace_mutation(forgotten_renewal_counts_from_last election rules)
+trace_mutation(forgotten_renewal_any_earlier_stamp election rules)
+trace_mutation(forgotten_renewal_any_later_stamp election rules)

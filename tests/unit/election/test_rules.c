@@ -396,6 +396,51 @@ static void renewals_that_failed_are_read_back_before_one_is_forgotten(void **st
     }
 }
 
+/* The connection of each renewal breaks, and reads show the old record. Returns the record of the renewal with this number, from 0. */
+static struct record renew_without_answers(struct stage *S, int renewals, int wanted)
+{
+    struct record ours = S->e.observed.record, found = ours;
+    AT (3.334) { clock_ticks(); }
+    for (int i = 0; i < renewals; i++) {
+        asks_write(ELECTION_RENEW, 10);
+        found = i == wanted ? S->write.record : found;
+        AT (S->now_s + 0.01) { stage_fails(S, ELECTION_WRITE_UNKNOWN, ELECTION_FAILURE_UNREACHABLE); }
+        AT (S->now_s + 0.11) { clock_ticks(); asks_read(); }
+        if (i < renewals - 1)
+            AT (S->now_s + 0.01) { reads(ours, 10); }
+    }
+    return found;
+}
+
+static void each_late_renewal_is_ours_and_a_forgotten_one_counts_from_the_first(void **state)
+{
+    enum { RENEWALS = 3 * ELECTION_UNANSWERED_MAX };
+    for (int late = 0; late < RENEWALS; late++) {
+        LEADER("a");
+        struct record record = renew_without_answers(S, RENEWALS, late);
+        bool is_forgotten = late <= RENEWALS - ELECTION_UNANSWERED_MAX;
+        AT (S->now_s + 0.01) { reads(record, 11); state_is(ELECTION_LEADER); leads_until(13.334 + (is_forgotten ? 0 : 0.13 * late)); }
+    }
+}
+
+/* An operator has restored an earlier record of ours, or has edited the timestamp. */
+static void a_timestamp_outside_the_open_renewals_is_not_ours(void **state)
+{
+    for (int is_later = 0; is_later < 2; is_later++) {
+        LEADER("a");
+        struct record record = renew_without_answers(S, 2 * ELECTION_UNANSWERED_MAX, 0);
+        record.renew_us += is_later ? 60000000 : -1;
+        AT (S->now_s + 0.01) { reads(record, 11); assert_true(S->u.must_kill); }
+    }
+}
+
+static void a_forgotten_renewal_that_an_operator_has_restored_is_not_ours(void **state)
+{
+    LEADER("a");
+    struct record record = renew_without_answers(S, 2 * ELECTION_UNANSWERED_MAX, 1);
+    AT (S->now_s + 0.01) { reads_of_operator(record, 13); assert_true(S->u.must_kill); }
+}
+
 static void conflict_with_our_record_intact_is_written_again_at_once(void **state)
 {
     LEADER("a");
@@ -1420,6 +1465,9 @@ int main(void)
         cmocka_unit_test(unknown_write_is_read_back_and_counts_when_it_was_applied),
         cmocka_unit_test(renewal_that_failed_is_sent_again_and_counts_when_it_was_applied),
         cmocka_unit_test(renewals_that_failed_are_read_back_before_one_is_forgotten),
+        cmocka_unit_test(each_late_renewal_is_ours_and_a_forgotten_one_counts_from_the_first),
+        cmocka_unit_test(a_timestamp_outside_the_open_renewals_is_not_ours),
+        cmocka_unit_test(a_forgotten_renewal_that_an_operator_has_restored_is_not_ours),
         cmocka_unit_test(conflict_with_our_record_intact_is_written_again_at_once),
         cmocka_unit_test(conflict_of_a_write_that_was_sent_twice_is_ours),
         cmocka_unit_test(unknown_acquire_is_settled_by_one_write_before_exit),
