@@ -72,11 +72,14 @@ static int64_t left_ns(const struct election_settings *s)
 bool stop_time_warning(const leasehold_options *o, const struct election_settings *s, char ret[MESSAGE_MAX])
 {
     char left[SETTING_DURATION_MAX], drain[SETTING_DURATION_MAX];
-    if (o->values[SETTING_STOP_TIMEOUT].text || is_exempt(o) || left_ns(s) >= o->traits.drain_ns)
+    if (o->values[SETTING_STOP_TIMEOUT].text || o->traits.keeps_lease || left_ns(s) >= o->traits.drain_ns)
         return false;
 
     const char *remedy = "a longer --stop-timeout gives it more, and lengthens the failover";
-    if (o->values[SETTING_LEASE_DURATION].text)
+    if (stop_time_peers_limit_lease(o))
+        remedy = "with a ConfigMap or peer-lease the lease cannot grow, so give all electors a longer one, and choose its time with "
+                 "--stop-timeout";
+    else if (o->values[SETTING_LEASE_DURATION].text)
         remedy = "leave out --lease-duration to give it more, or choose its time with --stop-timeout";
 
     setting_duration_text(left_ns(s) < TENTH ? left_ns(s) / NS_PER_MS * NS_PER_MS : left_ns(s) / TENTH * TENTH, left);

@@ -131,13 +131,15 @@ static void the_default_lease_grows_with_the_time_to_stop(void **state)
         { "g --once-every=1h --peer-lease=15s", 15, 10000, NULL },
         { "g --on-outage=pause", 15, 13400, NULL },
         { "g --on-outage=pause --stop-timeout=5s", 15, 13400, NULL },
-        { "g --lock=configmap", 20, 15000, NULL },
-        { "g --peer-lease=15s", 15, 10000, NULL },
-        { "g --peer-lease=15s --max-clock-skew=0s", 15, 10200, NULL },
+        { "g --lock=configmap --drain-timeout=3s", 20, 15000, NULL },
+        { "g --lock=configmap --stop-timeout=3s", 20, 15600, NULL },
         /* --outlive is no limit. */
         { "g" OUTLIVE("15s"), 37, 10200, NULL },
         { "g --stop-timeout=12s" OUTLIVE("20s"), 24, 11000, NULL },
-        /* The two limits. */
+        /* The three limits. */
+        { "g --lock=configmap", 20, 15000, "only 3.6s to stop, not its drain timeout of 25s; with a ConfigMap or peer-lease" },
+        { "g --peer-lease=15s", 15, 10000, "the lease cannot grow" },
+        { "g --peer-lease=15s --lease-duration=15s --max-clock-skew=0s", 15, 10200, "the lease cannot grow" },
         { "g --lease-duration=15s", 15, 10200, "only 4s to stop, not its drain timeout of 25s; leave out --lease-duration" },
         { "g --lease-duration=60s", 60, 52000, "only 6.3s" },
         { "g --lease-duration=150s", 150, 112000, NULL },
