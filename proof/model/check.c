@@ -66,6 +66,33 @@ static void miss_deadline(const struct model_settings *set, struct model_state *
     }
 }
 
+/* Lets as many renewals of the first leader time out as it remembers. The second and the last can still be applied. The next renewal makes
+ * the leader forget the second. */
+static void leave_renewals_open(const struct model_settings *set, struct model_state *s)
+{
+    struct model_settings endless = *set;
+    model_verdict broken = NULL;
+    int who = 0;
+    endless.horizon = STEPS_MAX;
+    while (s->process[who].write.stage != MODEL_SENT || s->process[who].write.write.purpose != ELECTION_RENEW) {
+        BUG_UNLESS(go_on(&endless, s, &broken) && !broken);
+        for (int i = 0; i < set->candidates; i++)
+            who = s->process[i].work.running ? i : who;
+    }
+
+    struct model_process *p = &s->process[who];
+    for (int i = 0; i < ELECTION_UNANSWERED_MAX; i++) {
+        BUG_UNLESS(p->write.stage == MODEL_SENT);
+        p->write.give_up_ns = 0;
+        if (i > 0)
+            s->orphan[i > 1] = p->write;
+        p->write = (struct model_request){ .stage = MODEL_NONE };
+        model_step(set, s, who,
+                   &(struct election_event){ .kind = ELECTION_WRITE_UNKNOWN, .failure = ELECTION_FAILURE_TIMEOUT, .given_up = true },
+                   false);
+    }
+}
+
 void model_begin(const struct model_settings *set, struct model_state *s)
 {
     model_verdict broken = NULL;
@@ -74,6 +101,8 @@ void model_begin(const struct model_settings *set, struct model_state *s)
         BUG_UNLESS(go_on(set, s, &broken));
     if (set->stopping)
         miss_deadline(set, s);
+    if (set->unanswered)
+        leave_renewals_open(set, s);
     s->first_tick = s->tick;
     for (int i = 0; i < set->candidates; i++)
         s->process[i].cut = set->cut_off && s->process[i].work.running;

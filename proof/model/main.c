@@ -14,7 +14,7 @@ static const char usage[] = "usage: leasehold-model [--candidates N] [--horizon 
                             "resign,delete,shorten,lengthen,clear,restore,deploy,cut,name,withdraw,note]\n"
                             "                       [--same-identity] [--mixed] [--slow] "
                             "[--outlive] [--plain] [--evidence] [--cut-off] [--lengthen] [--local-lock] [--skew] [--jitter] [--authors] "
-                            "[--grown] [--loading] [--stopping] [--distinct] [--states-max N] [--states-min N]\n"
+                            "[--grown] [--loading] [--stopping] [--unanswered] [--distinct] [--states-max N] [--states-min N]\n"
                             "A tick is half a second. A kind of fault in the menu may happen --faults times, all kinds together as often;\n"
                             "with a 1 after its name, as in cut1, it may happen once;\n"
                             "--mixed: the last one's lease is twice as long as the others';\n"
@@ -28,6 +28,7 @@ static const char usage[] = "usage: leasehold-model [--candidates N] [--horizon 
                             "--grown: the lease has grown by 2 s, so that the work has longer to stop;\n"
                             "--loading: the program of each candidate is still loading, as with --warm;\n"
                             "--stopping: the search begins at the renew deadline of a leader that was frozen;\n"
+                            "--unanswered: it begins with a leader that is about to forget a renewal, which can still be applied;\n"
                             "--authors: the server says who wrote the record, as metadata.managedFields does;\n"
                             "--distinct: two states are two also where only the names of alike candidates have changed places;\n"
                             "exit code 0: nothing broken; 1: something is, with the moves that lead there; 2: bad usage or no memory;\n"
@@ -157,6 +158,8 @@ static bool take(int argc, char **argv, struct run *run)
             run->loading = true;
         } else if (strcmp(argv[i], "--stopping") == 0) {
             run->set.stopping = true;
+        } else if (strcmp(argv[i], "--unanswered") == 0) {
+            run->set.unanswered = true;
         } else if (strcmp(argv[i], "--slow") == 0) {
             run->set.slow = true;
         } else if (strcmp(argv[i], "--skew") == 0) {

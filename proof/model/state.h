@@ -107,11 +107,12 @@ struct model_settings {
     bool outlive;       /* work may outlive an outage, see promises.c */
     bool plain;         /* with outlive: the last candidate lacks that option */
     bool without_key_file;
-    bool alone;    /* with without_key_file: each term begins with the leader as its own heir */
-    bool evidence; /* withdrawals shorten the long wait, see evidence.c */
-    bool cut_off;  /* the first leader has one heir, and is cut off from the server for ever */
-    bool stopping; /* the search begins with a leader that was frozen until the end of its term */
-    bool skew;     /* the clock of the first candidate runs at another rate than the others, as far as the settings allow */
+    bool alone;      /* with without_key_file: each term begins with the leader as its own heir */
+    bool evidence;   /* withdrawals shorten the long wait, see evidence.c */
+    bool cut_off;    /* the first leader has one heir, and is cut off from the server for ever */
+    bool stopping;   /* the search begins with a leader that was frozen until the end of its term */
+    bool skew;       /* the clock of the first candidate runs at another rate than the others, as far as the settings allow */
+    bool unanswered; /* the search begins with a leader that has no room for a further write without an answer */
     uint64_t states_max;
     struct election_settings election;
 };

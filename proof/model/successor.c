@@ -383,11 +383,19 @@ static model_verdict check_covered(const struct model_settings *set, const struc
     for (int i = 0; i < set->candidates; i++) {
         const struct model_process *p = &s->process[i];
         bool holds_lock = p->work.running && s->writer && s->writer == p->e.nonce;
-        int64_t age_ns = set->stopping && !s->record.mark.heir[0] ? (s->tick - s->applied_tick) * MODEL_TICK_NS : 0;
+        int64_t age_ns = !set->lengthen && !s->record.mark.heir[0] ? (s->tick - s->applied_tick) * MODEL_TICK_NS : 0;
         if (holds_lock && p->work.kill_ns - model_clock(set, s, i) + age_ns > s->writer_ms * NS_PER_MS)
             return "a worker may run for longer than the lease in its record";
     }
     return NULL;
+}
+
+/* Only another writer, or the end of the term, is a reason to give the work no time to stop. */
+static model_verdict check_recognized(const struct model_state *s, const struct model_process *p)
+{
+    bool is_killed_at_once = p->alive && p->e.state == ELECTION_STOPPING && p->e.term.reason == ELECTION_REASON_LOST;
+    bool only_it_has_written = !s->ever_altered && s->writer == p->e.nonce;
+    return is_killed_at_once && only_it_has_written ? "a leader takes its own record for another one" : NULL;
 }
 
 /* Rule "renewed stop". */
@@ -422,7 +430,9 @@ model_verdict model_apply(const struct model_settings *set, struct model_state *
         broken = evidence_check(set, s);
     if (!broken)
         broken = check_stop(&s->process[move.who]);
-    if (!broken && (set->lengthen || set->stopping))
+    if (!broken && (set->lengthen || set->stopping || set->unanswered))
         broken = check_covered(set, s);
+    if (!broken && set->unanswered)
+        broken = check_recognized(s, &s->process[move.who]);
     return broken ? broken : check_exclusive(set, s);
 }
