@@ -89,6 +89,9 @@ bool record_has_marked_holder(const struct record *r);
 /* Returns true when the record has a holder and a valid mark with this nonce. */
 bool record_is_held_by(const struct record *r, uint64_t nonce);
 
+/* A holder renews at least this often in its short lease, unless its settings say otherwise. */
+enum { RECORD_RENEWALS_IN_A_LEASE = 3 };
+
 /* Returns the lease duration that the holder is configured with, so it renews well within this time. The duration in the record can be much
  * longer: with heirs, or after an edit. 0: the record does not say. */
 int64_t record_short_lease_ms(const struct record *r);

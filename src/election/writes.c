@@ -113,7 +113,8 @@ static bool is_create(const struct election_own_write *w)
     return w->base.resource_version == 0;
 }
 
-/* Returns the slot of the first renewal that can still be applied, or -1. It is never forgotten, and stands for later ones that are. */
+/* Returns the slot of the first renewal that can still be applied, or -1. It is never forgotten, because recall_forgotten() needs
+ * it. */
 static int first_open_renewal(const struct election *e)
 {
     int first = -1;
@@ -127,8 +128,8 @@ static int first_open_renewal(const struct election *e)
     return first;
 }
 
-/* If `r` is the record of a forgotten write, the first open renewal takes its timestamp. That renewal was sent earlier, so the term does
- * not last too long (rule "count from the send"). */
+/* In a long outage we forget renewals, and the server may still apply one. If `r` is its record, the first open renewal takes its
+ * timestamp, so that `r` is ours. That renewal was sent earlier, so the term does not last too long (rule "count from the send"). */
 static void recall_forgotten(struct election *e, const struct record *r)
 {
     int first = first_open_renewal(e);
@@ -243,8 +244,8 @@ static uint32_t free_slot(struct election *e)
             oldest = i;
     }
 
-    /* The oldest other write is forgotten. Without an open renewal that stands for it, its record would count as another holder's, and this
-     * candidate would wait until it expires. */
+    /* The oldest other write is forgotten. If it is applied after all, and no renewal is open, its record counts as another holder's, and
+     * this candidate waits until it expires. */
     writes_keep_stamp(e, &e->writes.unanswered[oldest]);
     return oldest;
 }

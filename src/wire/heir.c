@@ -51,6 +51,8 @@ size_t heir_write(const struct heir_message *m, char ret[HEIR_MESSAGE_MAX])
                              (json_int_t)m->echo.boot_ns, (json_int_t)m->echo.raw_ns);
     if (m->zone)
         json_object_set_new(json, "zone", json_string(object_nonce_text(m->zone, place)));
+    if (m->priority)
+        json_object_set_new(json, "priority", json_integer(m->priority));
     if (m->is_cut_off)
         json_object_set_new(json, "cutOff", json_true());
     if (m->standbys.at[0][0])
@@ -76,6 +78,7 @@ bool heir_parse(const char *text, size_t size, struct heir_message *ret)
         ret->zone = object_nonce(json_object_get(json, "zone"));
         read_standbys(json_object_get(json, "standbys"), &ret->standbys);
         read_ids(json_object_get(json, "withdrawn"), &ret->withdrawn);
+        ret->priority = (int32_t)json_integer_value(json_object_get(json, "priority"));
         ret->is_able = json_is_true(json_object_get(json, "able"));
         ret->is_cut_off = json_is_true(json_object_get(json, "cutOff"));
         ret->time = (leasehold_time){ time[0], time[1], 0 };

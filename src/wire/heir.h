@@ -6,7 +6,7 @@
  * `able`: a standby could take over now. `time` is when it was sent, by CLOCK_BOOTTIME and CLOCK_MONOTONIC_RAW of the sender, in
  * nanoseconds. `echo` is the time of the message that it answers. Only the process that has sent a time understands it.
  *
- * `zone`, `standbys`, `withdrawn` and `cutOff` are optional. */
+ * `zone`, `priority`, `standbys`, `withdrawn` and `cutOff` are optional. */
 #ifndef LEASEHOLD_WIRE_HEIR_H
 #define LEASEHOLD_WIRE_HEIR_H
 
@@ -28,6 +28,7 @@ struct heir_message {
     char identity[LEASEHOLD_IDENTITY_MAX + 1];
     uint64_t place; /* digest of the machine, so that the heirs can be on different ones */
     uint64_t zone;  /* digest of the option place; 0: it is not set */
+    int32_t priority;
     bool is_able;
     bool is_cut_off; /* in a leader's answer: the server does not answer the leader */
     leasehold_time time, echo;

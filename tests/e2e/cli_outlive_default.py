@@ -6,7 +6,7 @@ import time
 
 import pytest
 from e2e.cli_long_wait import record
-from e2e.cli_world import Workers
+from e2e.cli_world import LEASEHOLD, Workers
 from support.process import kill_at_one_blow, wait_for
 from support.server import free_port
 
@@ -128,6 +128,20 @@ class Pods(Workers):
             self.assertIn("let the lease expire", said)
             self.assertNotIn("holder-is-dead", said)
 
+    def test_a_silent_leader_does_not_count_for_its_whole_long_lease(self):
+        self.put_record(60)
+        self.assertNotEqual(self.leasehold("wait", "g", "--for", "leader", "--timeout", "1s").returncode, 0)
+        withdrawn = {"metadata": {"annotations": {"leasehold.dev/withdrawn": json.dumps({"ids": ["00000000000b0000"]})}}}
+        self.request("PATCH", "/apis/coordination.k8s.io/v1/namespaces/default/leases/g", withdrawn, "application/merge-patch+json")
+        self.assertNotEqual(self.leasehold("status", "g").returncode, 0)
+        self.assertIn("nobody leads", self.said("doctor", "g"))
+
+    def test_a_release_warns_that_it_cannot_stop_a_leader_that_is_its_own_heir(self):
+        self.put_record(20, heirs=["00000000000a0000"])
+        with open(self.folder / "release.log", "w") as log:
+            self.spawn(LEASEHOLD, "release", "g", "--holder-is-dead", "a", stderr=log)
+        wait_for(lambda: "nothing stops it if it is only cut off" in self.log("release"), lambda: self.log("release"))
+
     @pytest.mark.timed
     def test_a_new_pod_learns_the_age_of_the_record_from_the_server(self):
         a = self.start("a")
@@ -141,16 +155,22 @@ class Pods(Workers):
         minutes, seconds = wait_for(lambda: re.search(r"long lease until \S+ UTC \((\d+)m(?:(\d+)s)?\)", self.log("b")), lambda: self.log("b")).groups(0)
         self.assertLess(60 * int(minutes) + int(seconds), long_s - 5)
 
-    @pytest.mark.timed
-    def test_one_pod_and_three_outlive_an_outage(self):
-        for names, heirs in ("a", "a"), ("bc", "bc"):
-            for name in names:
-                self.start(name)
+    def outlives_an_outage(self, names, heirs):
+        for name in names:
+            self.start(name)
             self.works("a")
-            self.await_heirs(*heirs)
-            rule = self.fault(action="refuse", code=500)["rules"][0]["id"]
-            wait_for(lambda n=len(names): self.log("a").count("the work goes on for up to") == n, lambda: self.log("a"))
-            self.works("a", time.clock_gettime_ns(time.CLOCK_BOOTTIME) + 4 * 10**9)
-            self.request("DELETE", f"/leasehold/faults/{rule}")
-            wait_for(lambda n=len(names): self.log("a").count("the lease is renewed again") == n, lambda: self.log("a"))
+        self.await_heirs(*heirs)
+        self.fault(action="refuse", code=500)
+        wait_for(lambda: "the work goes on for up to" in self.log("a"), lambda: self.log("a"))
+        self.works("a", time.clock_gettime_ns(time.CLOCK_BOOTTIME) + 4 * 10**9)
+        self.request("DELETE", "/leasehold/faults")
+        wait_for(lambda: "the lease is renewed again" in self.log("a"), lambda: self.log("a"))
         self.assertNotIn("stopping the worker", self.log("a"))
+
+    @pytest.mark.timed
+    def test_one_pod_outlives_an_outage(self):
+        self.outlives_an_outage("a", heirs="a")
+
+    @pytest.mark.timed
+    def test_three_pods_outlive_an_outage(self):
+        self.outlives_an_outage("abc", heirs="bc")

@@ -14,6 +14,8 @@ struct lock_view {
      * lease must be valid according to its stamp and this machine's wall clock, or the record must have changed since `first`. A record
      * without a stamp or a duration is never doubted. */
     bool doubted;
+    bool is_silent;         /* the same by the short lease: a leader with heirs may still work, but has missed several renewals */
+    int64_t short_lease_ns; /* without heirs, the duration in the record */
 };
 
 /* Reads the record and the leader. Returns false if the lock is not known yet. */

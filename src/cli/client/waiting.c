@@ -7,8 +7,6 @@
 #include "base/time_text.h"
 #include "election/declared.h"
 
-enum { RENEWALS_IN_A_LEASE = 3 }; /* at least */
-
 static bool is_edited(const struct lock_facts *f)
 {
     const struct record *r = &f->record;
@@ -25,7 +23,7 @@ static bool explain_silent_leader(const struct lock_facts *f, int64_t now_us, ch
         return false;
 
     int64_t silent_us = now_us - r->renew_us, left_us = time_from_ms(r->mark.duration_ms) / NS_PER_US - silent_us;
-    if (silent_us < f->heir_lease_ns / NS_PER_US / RENEWALS_IN_A_LEASE || left_us <= 0)
+    if (silent_us < f->heir_lease_ns / NS_PER_US / RECORD_RENEWALS_IN_A_LEASE || left_us <= 0)
         return false;
 
     char silent[SETTING_DURATION_MAX], left[SETTING_DURATION_MAX], until[TIME_TEXT_MICRO_SIZE];

@@ -282,7 +282,7 @@ static int read_lock(const struct client *c, int64_t timeout_ns, bool complains,
  * that period, but valid settings keep it below the lease duration. */
 static int64_t longest_answer_ns(const struct client *c)
 {
-    return time_max((int64_t)c->lock.record.lease_duration_ns, OFFER_MIN_NS);
+    return time_max(c->lock.short_lease_ns, OFFER_MIN_NS);
 }
 
 static int complain_of_silence(const struct client *c, int64_t waited_ns)

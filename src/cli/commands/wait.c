@@ -52,13 +52,13 @@ static bool is_met(const struct condition *c, const struct lock_view *v)
 {
     if (c->none)
         return !v->leader[0];
-    return v->leader[0] && !v->doubted && (c->anybody || handover_means(c->holder.to, v->leader));
+    return v->leader[0] && !v->is_silent && (c->anybody || handover_means(c->holder.to, v->leader));
 }
 
 static void complain_of_time(const struct lock_view *v, const char *warning)
 {
     const char *semicolon = warning[0] ? "; " : "";
-    if (v->doubted)
+    if (v->is_silent)
         cli_log("wait", "timed out; %s is the holder, but has not renewed since%s%s", v->leader, semicolon, warning);
     else if (v->leader[0] || v->record.state != LEASEHOLD_RECORD_UNKNOWN)
         cli_log("wait", "timed out; %s leads%s%s", v->leader[0] ? v->leader : "nobody", semicolon, warning);
@@ -76,12 +76,12 @@ static void hint_at_typo(const struct session *s, const leasehold_group *g, bool
 
 static int follow(struct session *s, const leasehold_group *g, const struct condition *c, int64_t until, struct event_output *out)
 {
-    struct lock_view view = { .doubted = false };
+    struct lock_view view = { .is_silent = false };
     char warning[MESSAGE_MAX] = "";
     int64_t hint_ns = now_ns() + HINT_NS;
     for (;;) {
         const leasehold_event *e = NULL;
-        int64_t again_ns = view.doubted ? now_ns() + POLL_NS : INT64_MAX; /* a renewal causes no event, so check again after a pause */
+        int64_t again_ns = view.is_silent ? now_ns() + POLL_NS : INT64_MAX; /* a renewal causes no event, so check again after a pause */
         int result = session_next(s, time_min(again_ns, time_min(hint_ns, until)), &e);
 
         bool is_done = lock_view_read(g, &view) && is_met(c, &view);

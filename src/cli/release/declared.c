@@ -4,18 +4,17 @@
 #include "cli/output/log.h"
 #include "cli/release/internal.h"
 #include "election/declared.h"
+#include "election/outlive.h"
 #include "election/release.h"
 #include "wire/handover.h"
 #include "wire/object.h"
 
-/* A leader renews at least three times in its lease, unless its settings say otherwise. With a long lease we do not wait for that. */
-enum { RENEWALS_IN_A_LEASE = 3 };
-#define LONGEST_LOOK_NS (10000 * NS_PER_MS)
-#define HEIRS_LEARN_NS (1000 * NS_PER_MS) /* until the heirs know of a request to hand over */
+#define LONGEST_LOOK_NS (10000 * NS_PER_MS) /* with a long lease, we do not wait for a renewal */
+#define HEIRS_LEARN_NS (1000 * NS_PER_MS)   /* until the heirs know of a request to hand over */
 
 static int64_t look_ns(const struct record *held)
 {
-    return time_min(record_short_lease_ms(held) / RENEWALS_IN_A_LEASE / 100 * 100 * NS_PER_MS, LONGEST_LOOK_NS);
+    return time_min(record_short_lease_ms(held) / RECORD_RENEWALS_IN_A_LEASE / 100 * 100 * NS_PER_MS, LONGEST_LOOK_NS);
 }
 
 /* With heirs, a leader that is cut off from the server may work by their promises. After a request to hand over, they promise nothing more
@@ -39,6 +38,8 @@ static int begin_declared(struct release *r, const char *group, const struct rec
                 "%s is declared dead: its lease of %s is released in %s, unless it renews; if its work still runs, two workers run at "
                 "once",
                 r->a->values[FLAG_HOLDER_IS_DEAD], group, text);
+    if (outlive_is_own_heir(&held->mark))
+        cli_log(r->command, "warning: it is its own heir, so nothing stops it if it is only cut off; to be safe, let the lease expire");
     release_rest(r, look_ns(held));
     return AGAIN;
 }

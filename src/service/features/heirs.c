@@ -34,6 +34,7 @@ static void tell(const struct heirs *h, const char *to, struct heir_message *m)
     char text[HEIR_MESSAGE_MAX];
     m->place = peers->place;
     m->zone = h->zone;
+    m->priority = election_settings(&h->group->election)->priority;
     if (!m->standbys.at[0][0]) /* there may be no room for both */
         snprintf(m->identity, sizeof m->identity, "%s", h->group->identity);
     peers->send(peers->data, to, text, heir_write(m, text));
@@ -255,7 +256,12 @@ static void heirs_look(leasehold_group *g, json_t *object, const struct record *
     if (record->renew_us != h->stamp_us)
         h->renewed_ns = h->reached_ns = service_now(g->service).boot_ns;
     h->stamp_us = record->renew_us;
-    if (record_has_marked_holder(record) && mark->heir_lease_ms && mark->nonce != h->last.nonce)
+    if (!outlive_is_own_heir(&election_record(&g->election)->mark)) /* if we were cut off, its silence says nothing about UDP */
+        h->answered_ns = service_now(g->service).boot_ns;
+
+    bool has_outlive = record_has_marked_holder(record) && mark->heir_lease_ms;
+    h->is_asked_to_leave = has_outlive && is_asked_to_leave(g, object, record);
+    if (has_outlive && mark->nonce != h->last.nonce)
         h->last = heir_read_leader(g->lock->dialect, object, g->name);
 
     if (election_state(&g->election) == ELECTION_LEADER) {
@@ -269,8 +275,7 @@ static void heirs_look(leasehold_group *g, json_t *object, const struct record *
     if (heirs_we_lead(h))
         heirs_choice_make(h);
 
-    bool is_led = record_has_marked_holder(record) && mark->heir_lease_ms && mark->nonce != election_nonce(&g->election) &&
-                  !is_asked_to_leave(g, object, record);
+    bool is_led = has_outlive && mark->nonce != election_nonce(&g->election) && !h->is_asked_to_leave;
     follow(h, is_led ? mark->nonce : 0);
 }
 

@@ -52,6 +52,7 @@ struct known *heirs_choice_note(struct heirs *h, const struct heir_message *m, i
 
     k->place = m->place;
     k->zone = m->zone;
+    k->priority = m->priority;
     memcpy(k->identity, m->identity, sizeof k->identity);
     return k;
 }
@@ -83,26 +84,35 @@ static int rank(const struct heirs *h, const struct known *k)
     return 1 + 4 * is_elsewhere + 2 * has_other_machine + outlive_names(election_wanted_heirs(&h->group->election), k->nonce);
 }
 
+/* The first heir has the highest priority. Otherwise a failover would go to another standby, which would soon have to hand over. */
+static bool is_better(const struct heirs *h, const struct known *k, const struct known *other, bool is_first_heir)
+{
+    if (is_first_heir && k->priority != other->priority)
+        return k->priority > other->priority;
+    return rank(h, k) > rank(h, other);
+}
+
 static void choose_standbys(const struct heirs *h, bool must_be_able, int64_t now_ns, uint64_t ret[RECORD_HEIRS_MAX])
 {
     for (int i = 0; i < RECORD_HEIRS_MAX; i++) {
         const struct known *best = NULL;
         for (const struct known *k = h->known; k < h->known + HEIRS_KNOWN_MAX; k++) {
             bool is_fit = counts(h, k, must_be_able ? k->able_ns : k->willing_ns, now_ns) && inherits_slot(h, k->nonce);
-            if (is_fit && !outlive_names(ret, k->nonce) && (!best || rank(h, k) > rank(h, best)))
+            if (is_fit && !outlive_names(ret, k->nonce) && (!best || is_better(h, k, best, i == 0)))
                 best = k;
         }
         ret[i] = best ? best->nonce : 0;
     }
 }
 
-/* If the leader is its own heir, each standby waits for the long lease. So even one that promises nothing forbids that. */
+/* If the leader is its own heir, each standby waits for the long lease. So even one that promises nothing forbids that. After a request
+ * to hand over, standbys send nothing. */
 static bool may_have_standby(const struct heirs *h, int64_t now_ns)
 {
     for (const struct known *k = h->known; k < h->known + HEIRS_KNOWN_MAX; k++)
         if (counts(h, k, k->sent_ns, now_ns))
             return true;
-    return now_ns < h->settled_ns || withdrawals_show_objection(h->group);
+    return now_ns < h->settled_ns || h->is_asked_to_leave || withdrawals_show_objection(h->group);
 }
 
 void heirs_choice_make(struct heirs *h)
@@ -115,7 +125,7 @@ void heirs_choice_make(struct heirs *h)
 
     choose_standbys(h, true, now_ns, event.heirs);
     if (!event.heirs[0] && election_settings(e)->without_key_file) {
-        /* Such a standby leads another slot, or its revision is not proven. If the leader falls silent, it withdraws. */
+        /* A standby that leads another slot, or whose revision is not proven, still promises. It withdraws if the leader falls silent. */
         choose_standbys(h, false, now_ns, event.heirs);
         if (!event.heirs[0] && !may_have_standby(h, now_ns))
             event.heirs[0] = election_seat(e);

@@ -1,6 +1,7 @@
 #include "service/features/heirs_report.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/time.h"
@@ -68,7 +69,15 @@ static void write_condition(const struct heirs *h, char ret[CONDITION_TEXT_MAX])
 static void log_lack_of_heirs(const struct heirs *h)
 {
     leasehold_service *s = h->group->service;
-    if (election_settings(&h->group->election)->without_key_file)
+    unsigned wanted_port = options_value(s->options, SETTING_OUTLIVE_ADDRESS)[0] ? 0 : s->options->traits.peer_port;
+    bool has_other_port = s->options->traits.pod && wanted_port && strtoul(heir_port_of(s->host.peers.address), NULL, 10) != wanted_port;
+    if (has_other_port)
+        service_log(
+            s, LEASEHOLD_LOG_WARNING,
+            "%s: no standby promises to wait, so an outage of the API server stops the work; UDP port %u is not available, so choose "
+            "another one with outlive-address, and allow it between the candidates",
+            h->group->name, wanted_port);
+    else if (election_settings(&h->group->election)->without_key_file)
         service_log(s, LEASEHOLD_LOG_WARNING,
                     "%s: no standby promises to wait, so an outage of the API server stops the work; " HEIR_UDP_ADVICE, h->group->name,
                     heir_port_of(s->host.peers.address));

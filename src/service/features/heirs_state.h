@@ -13,6 +13,7 @@ enum { HEIRS_KNOWN_MAX = 8 };
 /* A standby that sends messages to us while we lead. */
 struct known {
     uint64_t nonce, place, zone;
+    int32_t priority;
     int64_t sent_ns;     /* when its last message came */
     int64_t willing_ns;  /* when it last owed us no promise */
     int64_t able_ns;     /* when it could also take over */
@@ -31,6 +32,7 @@ struct heirs {
     struct heir_leader last;       /* the note of the last leader that we have seen, which can be this process */
     int64_t stamp_us, renewed_ns;  /* the timestamp of the known record, and when we first saw it */
     bool has_seen_lock;
+    bool is_asked_to_leave; /* the leader of the known record, by a request to hand over */
 
     /* Of a standby. */
     bool has_promised;      /* ever */
@@ -40,7 +42,7 @@ struct heirs {
     int quick_tries;                /* how many more messages may follow each other quickly, until the leader answers */
     leasehold_time sent;            /* the time in our last message */
     leasehold_time promised;        /* the leader's time at its last request to which we have promised */
-    int64_t answered_ns;            /* when the leader last answered, or we began to follow it */
+    int64_t answered_ns;            /* when the leader last answered, or was not its own heir */
     int64_t reached_ns;             /* since when the server answers us, although the leader does not renew */
 
     /* Of a leader. */

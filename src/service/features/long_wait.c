@@ -40,6 +40,7 @@ struct long_wait {
     struct timer timer;
     int64_t long_ns, short_ns; /* the leases of the last record with heirs; 0: none was seen */
     int64_t renew_us, end_ns;  /* of the record and of the wait, at the last step */
+    int64_t silent_ns;         /* CLOCK_BOOTTIME since which the record has not changed */
     int64_t due_ns;            /* CLOCK_BOOTTIME from which the wait is reported; 0: it is a short one */
     bool has_holder;           /* of that record; without one, the command is another */
     bool has_seen_renewal;     /* so this candidate is not new */
@@ -58,14 +59,21 @@ static int64_t short_lease_ns(const leasehold_group *g)
     return wait_of(g)->short_ns ? wait_of(g)->short_ns : election_settings(&g->election)->lease_duration_ns;
 }
 
-/* A candidate that cannot read the lock does not know whether the leader renews. A missing lock has a warning of its own. */
+/* A living heir has taken over this long after the last renewal. */
+static int64_t takeover_ns(const leasehold_group *g)
+{
+    return time_sum(short_lease_ns(g), short_lease_ns(g) / 3);
+}
+
+/* A candidate that cannot read the lock does not know whether the leader renews. A lock that must stay missing has a warning of its
+ * own. */
 static bool is_waiting(const leasehold_group *g, int64_t now_ns)
 {
     const struct election *e = &g->election;
     const struct long_wait *w = wait_of(g);
     bool is_due = w->due_ns && w->due_ns <= now_ns && now_ns < w->end_ns;
-    bool sees_lock = !election_failures(e) && election_record(e)->kind != RECORD_ABSENT;
-    return is_due && sees_lock;
+    bool must_stay_missing = election_record(e)->kind == RECORD_ABSENT && !election_settings_create_lock(election_settings(e));
+    return is_due && !election_failures(e) && !must_stay_missing;
 }
 
 /* Returns the end of the wait in microseconds since 1970. The command is "" if none may be advised. */
@@ -130,17 +138,18 @@ static bool is_long(const leasehold_group *g, int64_t wait_ns)
     return is_own || (seen_ns && wait_ns >= seen_ns);
 }
 
-/* Returns from when a long wait is reported. Each standby that is no heir begins one at each renewal, so only silence shows a fault. */
-static int64_t report_at(const leasehold_group *g, int64_t end_ns, int64_t now_ns)
+/* Returns how old the record was when this wait began. Only a new candidate can know that (record_age.c). */
+static int64_t age_ns(const leasehold_group *g, int64_t wait_ns)
 {
-    const struct election *e = &g->election;
-    const struct long_wait *w = wait_of(g);
-    bool knows_living_heirs = w->has_seen_renewal && !outlive_is_own_heir(&election_record(e)->mark);
-    if (knows_living_heirs) /* one of them has taken over by then */
-        return time_sum(now_ns, time_sum(short_lease_ns(g), short_lease_ns(g) / 3));
+    return names_other_heirs(&g->election) ? time_max(wait_of(g)->long_ns - wait_ns, 0) : 0;
+}
 
-    int64_t age_ns = names_other_heirs(e) ? time_max(w->long_ns - (end_ns - now_ns), 0) : 0;
-    return time_sum(now_ns, time_max(heirs_silence_ns(g) - age_ns, 0));
+/* Returns from when a long wait is reported. Each standby that is no heir begins one at each renewal, so only silence shows a fault. */
+static int64_t report_at(const leasehold_group *g)
+{
+    const struct long_wait *w = wait_of(g);
+    bool knows_living_heirs = w->has_seen_renewal && !outlive_is_own_heir(&election_record(&g->election)->mark);
+    return time_max(time_sum(w->silent_ns, knows_living_heirs ? takeover_ns(g) : heirs_silence_ns(g)), 1);
 }
 
 /* Every first start with a key file has this wait, so only a lease that has grown needs an explanation. */
@@ -175,7 +184,8 @@ static void long_wait_step(leasehold_group *g, const struct election_update *u, 
     if (end_ns != w->end_ns || is_new_record) {
         bool waits_long = end_ns == w->end_ns ? w->due_ns != 0 : is_long(g, end_ns - now_ns);
         w->has_seen_renewal = w->has_seen_renewal || (w->has_holder && r->renew_us > w->renew_us);
-        set_due(g, waits_long ? report_at(g, end_ns, now_ns) : 0);
+        w->silent_ns = now_ns - age_ns(g, end_ns - now_ns);
+        set_due(g, waits_long ? report_at(g) : 0);
         if (!waits_long)
             log_wait_on_empty_lease(g, end_ns - now_ns);
         w->end_ns = end_ns;
@@ -195,9 +205,17 @@ static void long_wait_look(leasehold_group *g, json_t *object, const struct reco
     w->leader_lacks_key_file = heir_read_leader(g->lock->dialect, object, g->name).key[0] != '\0';
 }
 
+/* A new candidate cannot know whether the heirs live. An alert follows the metric, so that waits until they would have taken over. */
+static bool heirs_have_time_left(const leasehold_group *g, int64_t now_ns)
+{
+    bool has_heirs = names_other_heirs(&g->election) && !outlive_is_own_heir(&election_record(&g->election)->mark);
+    return has_heirs && now_ns - wait_of(g)->silent_ns < takeover_ns(g);
+}
+
 static void long_wait_count(const leasehold_group *g, struct metrics_row *row)
 {
-    if (wait_of(g)->due_ns && is_waiting(g, service_now(g->service).boot_ns))
+    int64_t now_ns = service_now(g->service).boot_ns;
+    if (is_waiting(g, now_ns) && !heirs_have_time_left(g, now_ns))
         row->long_wait_end_s = describe(g, row->long_wait_command) / US_PER_S;
 }
 

@@ -104,6 +104,12 @@ void stage_patch_lease(struct stage *s, const char *name, const char *patch)
     write_lease(s, (struct store_request){ .verb = STORE_PATCH, .patch = STORE_PATCH_MERGE, .name = name }, json_loads(patch, 0, NULL));
 }
 
+void stage_delete_lease(struct stage *s, const char *name)
+{
+    s->has_foreign_writes = true;
+    write_lease(s, (struct store_request){ .verb = STORE_DELETE, .name = name }, NULL);
+}
+
 static struct record read_record(const struct stage *s, const struct place *place)
 {
     struct record record;

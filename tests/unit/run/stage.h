@@ -128,6 +128,7 @@ void stage_hang(struct stage *s, bool hangs);
 /* As kubectl does. With --outlive-key-file, no candidate creates its Lease. `patch` is a merge patch. */
 void stage_create_lease(struct stage *s, const char *name);
 void stage_patch_lease(struct stage *s, const char *name, const char *patch);
+void stage_delete_lease(struct stage *s, const char *name);
 
 /* Writes a request as `leasehold transfer` does: the leader of the Lease `name` should hand over to the candidate `to`. */
 void stage_request_handover(struct stage *s, const char *name, const char *to);

@@ -279,6 +279,36 @@ static void a_node_that_is_lost_early_in_a_term_costs_the_short_lease(void **sta
     }
 }
 
+static void a_node_that_is_lost_during_a_long_handover_costs_the_short_lease(void **state)
+{
+    (void)state;
+    open_stage("");
+    a->program.stop_ms = 29 * S;
+    add_pods(3);
+    stage_request_handover(&stage, "g", "");
+    stage_run(&stage, 15 * S);
+    copy_kill(a);
+    EXPECT(await_successor() <= SHORT_MS + SOON_MS);
+    stage_close(&stage);
+}
+
+static void the_standby_with_the_highest_priority_takes_over(void **state)
+{
+    (void)state;
+    open_stage("--priority 2 --place east");
+    add_pods(1);
+    options = "--priority 1 --place west";
+    start(b);
+    start(c);
+    options = "--priority 2 --place east";
+    start(d);
+    stage_run(&stage, SETTLE_MS);
+    copy_kill(a);
+    await_successor();
+    EXPECT(works_on(d));
+    stage_close(&stage);
+}
+
 static void heirs_give_up_a_leader_that_alone_is_cut_off(void **state)
 {
     static const char *const variants[] = { "", "--outlive 1h", KEY_FILE };
@@ -324,6 +354,23 @@ static void blocked_udp_costs_the_outage_but_not_the_failover(void **state)
         EXPECT(await_successor() <= SHORT_MS + SOON_MS);
         stage_close(&stage);
     }
+}
+
+/* It may see the record before the leader answers it again. */
+static void a_standby_that_was_cut_off_does_not_object(void **state)
+{
+    (void)state;
+    begin(2, "");
+    b->is_cut_from_server = b->is_cut_from_peers = true;
+    stage_run(&stage, SETTLE_MS);
+    b->is_cut_from_server = false;
+    while (!outlive_is_own_heir(&election_record(&b->elector.elections[0]->election)->mark))
+        stage_run(&stage, STAGE_STEP_MS);
+    stage_run(&stage, 4 * S);
+    copy_kill(b);
+    hang(OUTAGE_MS);
+    EXPECT(works_on(a));
+    stage_close(&stage);
 }
 
 /* Its objection would come later. */
@@ -476,9 +523,24 @@ static void a_new_pod_says_at_once_why_it_waits(void **state)
         stage_run(&stage, age_ms ? S : 7 * S);
         EXPECT(strstr(logged, "waiting for the long lease until") && strstr(logged, "let the lease expire"));
         EXPECT(!strstr(logged, "holder-is-dead"));
+        EXPECT(!metrics_of(d).long_wait_end_s); /* no alert while living heirs could take over */
+        stage_run(&stage, 50 * S);
         EXPECT(metrics_of(d).long_wait_end_s && !metrics_of(d).long_wait_command[0]);
         stage_close(&stage);
     }
+}
+
+static void the_wait_after_a_deletion_is_reported(void **state)
+{
+    (void)state;
+    begin(1, "");
+    copy_kill(a);
+    start(b);
+    stage_run(&stage, S);
+    stage_delete_lease(&stage, "g");
+    stage_run(&stage, 10 * S);
+    EXPECT(stage_workers(&stage) == 0 && strstr(logged, "waiting for the long lease until"));
+    stage_close(&stage);
 }
 
 static void a_standby_without_outlive_advises_no_release_either(void **state)
@@ -540,9 +602,12 @@ int main(void)
         cmocka_unit_test(an_heir_that_ends_in_an_outage_stops_the_worker),
         cmocka_unit_test(a_lost_node_costs_the_short_lease),
         cmocka_unit_test(a_node_that_is_lost_early_in_a_term_costs_the_short_lease),
+        cmocka_unit_test(a_node_that_is_lost_during_a_long_handover_costs_the_short_lease),
+        cmocka_unit_test(the_standby_with_the_highest_priority_takes_over),
         cmocka_unit_test(heirs_give_up_a_leader_that_alone_is_cut_off),
         cmocka_unit_test(a_leader_may_come_back_later_than_its_heirs),
         cmocka_unit_test(blocked_udp_costs_the_outage_but_not_the_failover),
+        cmocka_unit_test(a_standby_that_was_cut_off_does_not_object),
         cmocka_unit_test(a_standby_that_gets_no_answers_keeps_the_leader_from_being_its_own_heir),
         cmocka_unit_test(a_standby_with_a_key_file_objects_too),
         cmocka_unit_test(a_first_worker_starts_at_once),
@@ -554,6 +619,7 @@ int main(void)
         cmocka_unit_test(the_age_does_not_count_with_a_key_file),
         cmocka_unit_test(wrong_clocks_of_the_pods_do_not_age_the_record),
         cmocka_unit_test(a_new_pod_says_at_once_why_it_waits),
+        cmocka_unit_test(the_wait_after_a_deletion_is_reported),
         cmocka_unit_test(a_standby_without_outlive_advises_no_release_either),
         cmocka_unit_test(other_options_switch_the_default_off),
         cmocka_unit_test(outlive_does_not_shorten_the_time_to_stop),

@@ -99,6 +99,7 @@ static void a_new_candidate_reports_a_silence_after_three_renew_intervals(void *
     assert_int_equal(lines + seconds_left(), 0);
     script_advance(w, 1000);
     assert_int_equal(lines, 1);
+    assert_int_equal(seconds_left(), 0); /* the heirs may still take over */
     expect_logged("(59m50s), since the last leader may work without the API server; if it is dead, run `leasehold release g");
 }
 
