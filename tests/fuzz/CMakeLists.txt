@@ -74,7 +74,7 @@ function(leasehold_fuzz name module)
   set_tests_properties(fuzz/${name}/search PROPERTIES TIMEOUT ${limit} LABELS fuzz)
 endfunction()
 
-foreach(target record configmap mark status watch time duration pod)
+foreach(target record configmap mark status watch time duration pod heir)
   leasehold_fuzz(${target} wire)
 endforeach()
 leasehold_fuzz(election election)
