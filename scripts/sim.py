@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The swarm: runs of the simulator with fresh seeds, on every core for a while.
 
-It plays each combination of switches that `leasehold-sim --combinations` lists, in random order, for the same time and with seeds of its
+It plays each combination of switches and menu that `leasehold-sim --combinations` lists, in random order, for the same time and with seeds of its
 own. It prints each failure with the command that repeats it, and writes a short scenario beside the simulator. Exits with 1 after a
 failure."""
 import argparse

@@ -10,30 +10,32 @@
 static const char *const fault_names[MODEL_FAULTS] = { "loss",     "late",  "twice",   "freeze", "crash", "resign", "delete",   "shorten",
                                                        "lengthen", "clear", "restore", "deploy", "cut",   "name",   "withdraw", "note" };
 
-static const char usage[] = "usage: leasehold-model [--candidates N] [--horizon TICKS] [--faults N] [--menu loss,late,twice,freeze,crash,"
-                            "resign,delete,shorten,lengthen,clear,restore,deploy,cut,name,withdraw,note]\n"
-                            "                       [--same-identity] [--mixed] [--slow] "
-                            "[--outlive] [--plain] [--evidence] [--cut-off] [--lengthen] [--local-lock] [--skew] [--jitter] [--authors] "
-                            "[--grown] [--loading] [--stopping] [--unanswered] [--distinct] [--states-max N] [--states-min N]\n"
-                            "A tick is half a second. A kind of fault in the menu may happen --faults times, all kinds together as often;\n"
-                            "with a 1 after its name, as in cut1, it may happen once;\n"
-                            "--mixed: the last one's lease is twice as long as the others';\n"
-                            "--outlive: work may outlive an outage, by the promises of heirs, for two leases;\n"
-                            "--no-key-file: with --outlive, candidates create the lock, and a leader can be its own heir;\n"
-                            "--alone: with --no-key-file, each term begins with the leader as its own heir;\n"
-                            "--plain: with --outlive, the last candidate lacks that option;\n"
-                            "--evidence: with --outlive, a withdrawn seat or term shortens the wait;\n"
-                            "--cut-off: with --outlive, the first leader has one heir, and stays cut off;\n"
-                            "--lengthen: with --outlive, the server was slow, so terms begin with a lease that is 2 s longer;\n"
-                            "--grown: the lease has grown by 2 s, so that the work has longer to stop;\n"
-                            "--loading: the program of each candidate is still loading, as with --warm;\n"
-                            "--stopping: the search begins at the renew deadline of a leader that was frozen;\n"
-                            "--unanswered: it begins with a leader that is about to forget a renewal, which can still be applied;\n"
-                            "--authors: the server says who wrote the record, as metadata.managedFields does;\n"
-                            "--distinct: two states are two also where only the names of alike candidates have changed places;\n"
-                            "exit code 0: nothing broken; 1: something is, with the moves that lead there; 2: bad usage or no memory;\n"
-                            "--slow: requests may take as long as the election lets them, not one tick;\n3: fewer states than "
-                            "--states-min, or more than --states-max.\n";
+static const char usage[] =
+    "usage: leasehold-model [--candidates N] [--horizon TICKS] [--faults N] [--menu loss,late,twice,freeze,crash,"
+    "resign,delete,shorten,lengthen,clear,restore,deploy,cut,name,withdraw,note]\n"
+    "                       [--same-identity] [--mixed] [--slow] "
+    "[--outlive] [--no-key-file] [--alone] [--plain] [--evidence] [--cut-off] [--lengthen] [--local-lock] "
+    "[--skew] [--jitter] [--authors] [--grown] [--loading] [--stopping] [--unanswered] [--distinct] [--states-max N] "
+    "[--states-min N]\n"
+    "A tick is half a second. A kind of fault in the menu may happen --faults times, all kinds together as often;\n"
+    "with a 1 after its name, as in cut1, it may happen once;\n"
+    "--mixed: the last one's lease is twice as long as the others';\n"
+    "--outlive: work may outlive an outage, by the promises of heirs, for two leases;\n"
+    "--no-key-file: --outlive, but candidates create the lock, and a leader can be its own heir;\n"
+    "--alone: --no-key-file, and each term begins with the leader as its own heir;\n"
+    "--plain: with --outlive, the last candidate lacks that option;\n"
+    "--evidence: with --outlive, a withdrawn seat or term shortens the wait;\n"
+    "--cut-off: with --outlive, the first leader has one heir, and stays cut off;\n"
+    "--lengthen: with --outlive, the server was slow, so terms begin with a lease that is 2 s longer;\n"
+    "--grown: the lease has grown by 2 s, so that the work has longer to stop;\n"
+    "--loading: the program of each candidate is still loading, as with --warm;\n"
+    "--stopping: the search begins at the renew deadline of a leader that was frozen;\n"
+    "--unanswered: it begins with a leader that is about to forget a renewal, which can still be applied;\n"
+    "--authors: the server says who wrote the record, as metadata.managedFields does;\n"
+    "--distinct: two states are two also where only the names of alike candidates have changed places;\n"
+    "exit code 0: nothing broken; 1: something is, with the moves that lead there; 2: bad usage or no memory;\n"
+    "--slow: requests may take as long as the election lets them, not one tick;\n3: fewer states than "
+    "--states-min, or more than --states-max.\n";
 
 struct run {
     struct model_settings set;
@@ -141,9 +143,9 @@ static bool take(int argc, char **argv, struct run *run)
         } else if (strcmp(argv[i], "--outlive") == 0) {
             run->set.outlive = true;
         } else if (strcmp(argv[i], "--no-key-file") == 0) {
-            run->set.without_key_file = true;
+            run->set.without_key_file = run->set.outlive = true;
         } else if (strcmp(argv[i], "--alone") == 0) {
-            run->set.alone = true;
+            run->set.alone = run->set.without_key_file = run->set.outlive = true;
         } else if (strcmp(argv[i], "--plain") == 0) {
             run->set.plain = true;
         } else if (strcmp(argv[i], "--evidence") == 0) {

@@ -126,7 +126,7 @@ void model_process_begin(const struct model_settings *set, struct model_state *s
                                    .lease_ns = settings.lease_duration_ns,
                                    .rate_error_ppm = settings.rate_error_ppm,
                                    .outlives = settings.outlive_ns > 0,
-                                   .creates = settings.without_key_file };
+                                   .without_key_file = settings.without_key_file };
     if (set->local_lock && !lock_is_held(&before))
         claim(p);
     model_step(set, s, who, &(struct election_event){ .kind = ELECTION_BEGIN }, false);

@@ -31,13 +31,20 @@ static bool has_promised(const struct model_process *leader, int who, uint64_t n
     return has;
 }
 
+/* `which` has a bit for each candidate. A leader can name itself only without a key file, and only as its one heir. */
+static bool names_itself(const struct model_settings *set, int who, uint32_t which)
+{
+    return set->without_key_file && which == 1U << who;
+}
+
 static void name(const struct model_settings *set, const struct model_state *s, int who, uint32_t which, uint64_t heirs[RECORD_HEIRS_MAX])
 {
     int count = 0;
     memset(heirs, 0, RECORD_HEIRS_MAX * sizeof *heirs);
+    if (names_itself(set, who, which))
+        heirs[count++] = seat_at(set, s, who);
     for (int i = 0; i < set->candidates; i++)
-        if ((which >> i & 1) && (i != who || (set->without_key_file && which == 1U << who)) && s->process[i].alive &&
-            count < (set->cut_off ? 1 : RECORD_HEIRS_MAX))
+        if ((which >> i & 1) && i != who && s->process[i].alive && count < (set->cut_off ? 1 : RECORD_HEIRS_MAX))
             heirs[count++] = seat_at(set, s, i);
 }
 
@@ -62,7 +69,8 @@ int promises_moves(const struct model_settings *set, const struct model_state *s
     }
     for (uint32_t which = 0; leads && may_name && which < 1U << set->candidates; which++) {
         name(set, s, who, which, heirs);
-        if ((!(which >> who & 1) || (set->without_key_file && which == 1U << who)) && memcmp(heirs, p->e.outlive.wanted, sizeof heirs) != 0)
+        bool is_allowed = !(which >> who & 1) || names_itself(set, who, which);
+        if (is_allowed && memcmp(heirs, p->e.outlive.wanted, sizeof heirs) != 0)
             moves[count++] = (struct model_move){ .kind = MOVE_NAME, .who = (uint8_t)who, .whom = (uint8_t)which };
     }
     return count;

@@ -98,21 +98,21 @@ struct model_settings {
     int32_t horizon; /* ticks */
     uint32_t faults; /* the limit for all kinds together */
     uint8_t budget[MODEL_FAULTS];
-    bool same_identity; /* the first two processes have the same identity */
-    bool local_lock;    /* a process that starts in a place inherits from those that ended there, if the local lock is free */
-    bool distinct;      /* two states count as different even if only equal candidates have changed places */
-    bool slow;          /* requests may take as long as the election allows */
-    bool lengthen;      /* with outlive: each process begins as if the server had been too slow for its lease */
-    bool mixed;         /* the last candidate has twice the lease duration of the others */
-    bool outlive;       /* work may outlive an outage, see promises.c */
-    bool plain;         /* with outlive: the last candidate lacks that option */
-    bool without_key_file;
-    bool alone;      /* with without_key_file: each term begins with the leader as its own heir */
-    bool evidence;   /* withdrawals shorten the long wait, see evidence.c */
-    bool cut_off;    /* the first leader has one heir, and is cut off from the server for ever */
-    bool stopping;   /* the search begins with a leader that was frozen until the end of its term */
-    bool skew;       /* the clock of the first candidate runs at another rate than the others, as far as the settings allow */
-    bool unanswered; /* the search begins with a leader that has no room for a further write without an answer */
+    bool same_identity;    /* the first two processes have the same identity */
+    bool local_lock;       /* a process that starts in a place inherits from those that ended there, if the local lock is free */
+    bool distinct;         /* two states count as different even if only equal candidates have changed places */
+    bool slow;             /* requests may take as long as the election allows */
+    bool lengthen;         /* with outlive: each process begins as if the server had been too slow for its lease */
+    bool mixed;            /* the last candidate has twice the lease duration of the others */
+    bool outlive;          /* work may outlive an outage, see promises.c */
+    bool plain;            /* with outlive: the last candidate lacks that option */
+    bool without_key_file; /* with outlive: candidates create the lock, and a leader can be its own heir */
+    bool alone;            /* without a key file: each term begins with the leader as its own heir */
+    bool evidence;         /* withdrawals shorten the long wait, see evidence.c */
+    bool cut_off;          /* the first leader has one heir, and is cut off from the server for ever */
+    bool stopping;         /* the search begins with a leader that was frozen until the end of its term */
+    bool skew;             /* the clock of the first candidate runs at another rate than the others, as far as the settings allow */
+    bool unanswered;       /* the search begins with a leader that has no room for a further write without an answer */
     uint64_t states_max;
     struct election_settings election;
 };

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/bug.h"
+#include "wire/heir.h"
 #include "wire/managers.h"
 #include "wire/object.h"
 
@@ -126,6 +127,21 @@ static void keep_replaced(struct world *w, int group, const struct record *old, 
         lock_kept_add(g->kept, &g->kept_count, &(struct lock_kept){ .record = *old, .object = (json_t *)before });
 }
 
+static void note_time(struct world *w, const struct record *old, const struct record *new, const struct fact *change)
+{
+    if (old->renew_us != new->renew_us || strcmp(change->base.uid, change->version.uid) != 0)
+        w->written_ns = world_server_wall_ns(w);
+}
+
+static void report_note(struct world *w, int who, const json_t *before, const json_t *after, const struct record *record)
+{
+    struct withdrawals old, new;
+    heir_read_withdrawals(w->dialect, before, w->group[0].name, &old);
+    heir_read_withdrawals(w->dialect, after, w->group[0].name, &new);
+    if (memcmp(&old, &new, sizeof old) != 0)
+        world_report(w, 0, &(struct fact){ .kind = FACT_NOTED, .who = who, .after = record, .withdrawn = &new });
+}
+
 static void report_applied(struct world *w, const struct transport_call *call, int group, const json_t *before, const json_t *after)
 {
     const struct process *p = &w->process[call->who];
@@ -134,8 +150,11 @@ static void report_applied(struct world *w, const struct transport_call *call, i
     bool part = call->part[group];
     w->dialect->read(before, w->group[group].name, &old);
     w->dialect->read(after, w->group[group].name, &new);
-    if (!part && record_equal(&old, &new))
+    if (!part && record_equal(&old, &new)) {
+        if (w->menu.without_key_file)
+            report_note(w, call->who, before, after, &new);
         return;
+    }
     keep_replaced(w, group, &old, before);
     struct fact fact = { .kind = FACT_APPLIED,
                          .who = call->who,
@@ -152,6 +171,7 @@ static void report_applied(struct world *w, const struct transport_call *call, i
         check_fail(judge, CHECK_KEYS, SIM_NOBODY, "%s, which does not campaign in this group, wrote its record", p->name);
     else if (new.kind == RECORD_HELD && strcmp(new.holder, p->name) != 0)
         check_fail(judge, CHECK_KEYS, call->who, "%s wrote the name %s into the record", p->name, new.holder);
+    note_time(w, &old, &new, &fact);
     check_stamp(w, call->who, group, &fact);
     world_report(w, group, &fact);
 }
@@ -160,7 +180,7 @@ void bytes_apply(struct world *w, const struct transport_call *call, const struc
 {
     const char *name = request->name ? request->name : object_name(request->body);
     json_t *before = json_incref((json_t *)store_peek(w->store, request->resource, namespace_, name));
-    store_handle(w->store, request, w->now / 1000, ret);
+    store_handle(w->store, request, world_server_wall_ns(w) / 1000, ret);
     if (ret->code == 200 || ret->code == 201) {
         json_t *kept = before ? of_others(w, call->who, before) : NULL, *now = of_others(w, call->who, ret->body);
         int changed = -1;
@@ -193,6 +213,7 @@ void bytes_report_edit(struct world *w, int group, const json_t *before, const c
             object_version(before, &fact.base);
         if (after)
             object_version(after, &fact.version);
+        note_time(w, &old, &new, &fact);
         world_note_duration(w, &new);
         managers_read_author(before, &fact.base);
         managers_read_author(after, &fact.version);

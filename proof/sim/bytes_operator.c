@@ -21,7 +21,7 @@ static void put(struct world *w, int group, json_t *object, const char *manager,
     struct store_request lock;
     bytes_request(w, group, STORE_GET, &lock);
     lock.manager = manager;
-    lock_store_put(w->store, &lock, object, anew, w->now / 1000);
+    lock_store_put(w->store, &lock, object, anew, world_server_wall_ns(w) / 1000);
     bytes_wake_watches(w);
 }
 
@@ -167,7 +167,7 @@ void bytes_operate(struct world *w, enum lock_edit edit, int group, const char *
     if (edit == LOCK_FORGE && old) {
         struct store_request lock;
         bytes_request(w, group, STORE_GET, &lock);
-        lock_store_forge(w->store, &lock, old->object, w->now / 1000);
+        lock_store_forge(w->store, &lock, old->object, world_server_wall_ns(w) / 1000);
     }
     bytes_report_edit(w, group, before, lock_edit_name(edit));
     json_decref(before);

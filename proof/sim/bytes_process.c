@@ -10,6 +10,7 @@
 #include "service/features/heirs.h"
 #include "service/features/heirs_report.h"
 #include "service/lock_watch.h"
+#include "settings/options.h"
 #include "sim/lock_store.h"
 #include "wire/object.h"
 #include "wire/protobuf.h"
@@ -71,6 +72,7 @@ static leasehold_options *options_of(const struct world *w, const struct process
     snprintf(priority, sizeof priority, "%d", (int)p->settings.priority);
     set(o, "priority", priority);
     set(o, "balance", w->menu.policy == MENU_SLOTS ? "one" : "no");
+    o->traits.pod = p->pod_uid;
     if (p->settings.outlive_ns) {
         set_duration(o, "outlive", p->settings.outlive_ns);
         if (!w->menu.without_key_file)
@@ -237,6 +239,19 @@ static void on_wake(struct world *w, const struct event *e)
 
 /* ---- answers and streams ---- */
 
+static void report_age(struct world *w, int who, const struct reply *reply)
+{
+    struct record record;
+    struct fact fact = { .kind = FACT_DATED, .who = who, .server_age_ns = reply->date_ns - reply->written_ns, .after = &record };
+    if (w->group[0].judge.ledger[who].has_date) /* the later ones would only fill the trace */
+        return;
+
+    w->dialect->read(reply->lock.object, w->group[0].name, &record);
+    object_version(reply->lock.object, &fact.version);
+    fact.age_ns = world_clock(w, w->process[who].node).wall_ns - record.renew_us * NS_PER_US;
+    world_report(w, 0, &fact);
+}
+
 static void report_answer(struct world *w, const struct transport_call *c, const struct reply *reply, bool object)
 {
     struct fact fact = { .kind = FACT_ANSWERED, .who = c->who };
@@ -245,6 +260,8 @@ static void report_answer(struct world *w, const struct transport_call *c, const
         return;
     if (!c->stream && (object || missing))
         bytes_report_received(w, c, object ? reply->lock.object : NULL, false);
+    if (!c->stream && object && w->menu.without_key_file)
+        report_age(w, c->who, reply);
     if (!c->write || (!object && reply->lock.code != CONFLICT))
         return;
     if (object) {
@@ -325,6 +342,7 @@ static void dispatch_answer(struct world *w, struct transport_call *c, const str
     struct transport_answer answer = { .outcome = reply->outcome,
                                        .status = reply->lock.code,
                                        .retry_after_ns = reply->retry_after_ns,
+                                       .date_us = reply->date_ns / SIM_S * US_PER_S,
                                        .received = world_clock(w, w->process[c->who].node),
                                        .message = reply->outcome == TRANSPORT_ANSWERED ? "" : "the simulated network says no" };
     json_t *status = store_status(reply->lock.code, "Simulated", "the simulated server says no", NULL);
@@ -389,13 +407,21 @@ static void arrive(struct world *w, uint32_t slot)
 
 /* ---- messages between a leader and its heirs: the address of a process is its number ---- */
 
-/* e->generation is the sender. */
+/* Returns the key with which the real host would sign or check this message, or NULL if it would drop the message. */
+static const char *key_of(const struct process *p, const char *text, size_t size)
+{
+    return p->world->menu.without_key_file ? heirs_key(p->service, text, size) : "the key file";
+}
+
+/* e->generation is the sender. The parcel has the text, and the key that has signed it. */
 static void on_message(struct world *w, const struct event *e)
 {
     struct process *p = &w->process[e->who];
-    const char *text = json_string_value(w->parcel[e->what].reply.lock.object);
+    const json_t *packet = w->parcel[e->what].reply.lock.object;
+    const char *text = json_string_value(json_array_get(packet, 0));
     struct heirs *h = p->alive ? p->candidacy[0].handle->states[FEATURE_HEIRS] : NULL;
-    if (h) {
+    const char *key = h ? key_of(p, text, strlen(text)) : NULL;
+    if (key && strcmp(key, json_string_value(json_array_get(packet, 1))) == 0) {
         h->has_just_promised = false;
         BUG_UNLESS(mutex_lock(p->service->mutex) == 0);
         p->dispatching++;
@@ -414,12 +440,17 @@ static void send_message(void *data, const char *to, const char *text, size_t si
     const struct process *p = data;
     struct world *w = p->world;
     int whom = (int)strtol(to, NULL, 10);
-    if (w->process[whom].frozen_until > w->now || world_chance(w, MENU_LOSS, MESSAGE_LOSS_CHANCE)) {
+    const char *key = key_of(p, text, size);
+    if (!key)
+        return;
+
+    bool is_deaf = w->process[whom].frozen_until > w->now || w->node[w->process[whom].node].deaf_until > w->now;
+    if (is_deaf || world_chance(w, MENU_LOSS, MESSAGE_LOSS_CHANCE)) {
         world_report_pod(w, FACT_DEAF, whom, 0);
         return;
     }
     uint32_t slot = parcel_new(w, whom, NO_SLOT);
-    w->parcel[slot].reply.lock.object = json_stringn(text, size);
+    w->parcel[slot].reply.lock.object = json_pack("[s%, s]", text, size, key);
     world_at_process(w, w->now + prng_span(&w->random, SIM_MS / 10, 2 * SIM_MS), on_message, whom, slot, (uint32_t)(p - w->process));
 }
 
@@ -432,7 +463,7 @@ static void begin(struct world *w, int who)
         .transport = { &bytes_transport, p }, .clock = { read_clock, p }, .wake = wake, .waiting = waiting, .random = draw_random, .data = p
     };
     snprintf(p->address, sizeof p->address, "%d", who);
-    host.peers = (struct service_peers){ .send = send_message, .address = p->address, .place = (uint64_t)p->node, .data = p };
+    host.peers = (struct service_peers){ .send = send_message, .address = p->address, .place = p->boot_id, .data = p };
     leasehold_options *o = options_of(w, p);
     char message[MESSAGE_MAX];
     BUG_UNLESS(service_new(&host, o, "default", &p->service, message) == 0);

@@ -162,11 +162,13 @@ bool bytes_serve(struct world *w, struct transport_call *c, struct reply *ret)
             request.verb = strcmp(c->method, "POST") == 0 ? STORE_CREATE : STORE_UPDATE;
             bytes_apply(w, c, &request, &answer);
         } else {
-            store_handle(w->store, &request, w->now / 1000, &answer);
+            store_handle(w->store, &request, world_server_wall_ns(w) / 1000, &answer);
         }
         if (answer.changed)
             bytes_wake_watches(w);
     }
+    ret->date_ns = world_server_wall_ns(w);
+    ret->written_ns = w->written_ns;
     ret->lock.code = answer.code;
     ret->lock.object = answer.body;
     target_clear(&target);

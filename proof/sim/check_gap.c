@@ -104,19 +104,21 @@ static enum gap_exception exception_by(const struct judge *j, int member)
     if (lives(j, member) && p->doubts)
         return GAP_EDITED;
 
-    /* To a leader that has missed the answer to its last write, only the author shows that this record is no backup. */
+    /* To a leader that has missed the answer to its last write, only the author shows that this record is no backup. A withdrawal needs
+     * the author, too. */
     bool is_leader = j->ledger[member].witness.nonce == j->gap.mark.nonce;
     if (lives(j, member))
-        return is_leader && !j->gap.version.author ? GAP_NO_AUTHORS : GAP_NONE;
+        return (is_leader || p->is_former_heir) && !j->gap.version.author ? GAP_NO_AUTHORS : GAP_NONE;
 
+    uint64_t end_known_to = p->end_known_to | (is_leader ? j->ledger[member].rebooted_as : 0);
     bool is_known = p->could_write, is_at_server = p->could_write;
     for (int i = 0; i < SIM_PROCESSES_MAX; i++)
-        if (p->end_known_to & bit(i)) {
+        if (end_known_to & bit(i)) {
             is_known = is_known || lives(j, i);
             is_at_server = is_at_server || is_overdue(j, i);
         }
     if (!is_known)
-        return p->closed_at || p->end_known_to ? GAP_UNHEARD : GAP_DESTROYED;
+        return p->closed_at || end_known_to ? GAP_UNHEARD : GAP_DESTROYED;
     if (!is_at_server || !is_long_ago(j, member, p->closed_at))
         return GAP_CUT_OFF;
     return j->gap.version.author ? GAP_NONE : GAP_NO_AUTHORS;
@@ -125,7 +127,7 @@ static enum gap_exception exception_by(const struct judge *j, int member)
 static enum gap_exception exception_of(const struct judge *j)
 {
     const struct gap *g = &j->gap;
-    if (g->is_missing)
+    if (g->is_missing && !j->ledger[0].witness.without_key_file)
         return GAP_NO_LEASE;
     if (g->is_restored)
         return GAP_RESTORED;
@@ -239,15 +241,20 @@ static void note_old_edit(struct judge *j, int who)
         j->gap.process[who].doubts = 2;
 }
 
-/* The wait for an edit goes on if another candidate leads and releases meanwhile, also without the option. */
+/* The wait for an edit goes on if another candidate leads and releases meanwhile, also without the option. A candidate that has
+ * missed the edit meets it with the next record, or with the first one of a new object. */
 static void note_met_edit(struct gap *g, const struct fact *f)
 {
     struct gap_process *p = &g->process[f->who];
-    if (f->version.resource_version != g->edited_version || p->met_edit == g->edited_version)
+    uint64_t shown = f->version.resource_version;
+    bool has_missed_it = p->newest && p->newest < g->edited_version && shown > g->edited_version;
+    bool is_other_object = p->newest && strcmp(p->uid, f->version.uid) != 0;
+    if (shown <= p->newest)
         return;
 
-    p->met_edit = g->edited_version;
-    if (may_have_slow_lease(p, f->at))
+    p->newest = shown;
+    memcpy(p->uid, f->version.uid, sizeof p->uid);
+    if ((shown == g->edited_version || has_missed_it || is_other_object) && may_have_slow_lease(p, f->at))
         p->waits_until = f->at + GAP_SLOW_LEASE_NS;
 }
 

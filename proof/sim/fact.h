@@ -38,6 +38,11 @@ enum fact_kind {
     FACT_FAULT,       /* a fault begins, or ends if `flag` is set; note: which fault */
     FACT_HEALED,      /* all faults have ended; there must be a leader by `sent` */
     FACT_END,
+    /* Only with --depth bytes and --no-key-file. */
+    FACT_DATED,    /* by the Date of the last answer to `who`, the record at `version` is `server_age_ns` old; by its own clock, `age_ns` */
+    FACT_NOTED,    /* `who` has changed the note `withdrawn` beside the record `after`, to `withdrawn` */
+    FACT_REBOOTED, /* `who` runs in the Pod of process `other`, after a reboot of their machine */
+    FACT_CLONED,   /* `who` runs in a copy of the Pod of process `other`, on another machine */
     /* Only with --rollouts. */
     FACT_TIME,     /* time has passed */
     FACT_HINDERED, /* until `sent`, a fault or its user keeps `who` from campaigning */
@@ -63,15 +68,17 @@ struct fact {
     enum election_write_kind write;
     bool flag;
     bool foreign;
-    bool creates;          /* FACT_JOINED: see witness.creates */
+    bool without_key_file; /* FACT_JOINED */
     bool counts_own_lease; /* FACT_PROCESS: it ignores the duration in a record, as Camel does */
     int64_t lease_ns, renew_ns, retry_ns;
+    int64_t age_ns, server_age_ns;
     int32_t rate_error_ppm;
     int64_t wall_error_ns; /* FACT_APPLIED: how far the wall clock of `who` was ahead at `sent`, or SIM_WALL_WAS_SET */
     struct record_version base;
     struct record_version version;
     const struct record *before; /* borrowed for the call */
     const struct record *after;
+    const struct withdrawals *withdrawn;
     const char *identity;
     const char *note;
 };

@@ -2,6 +2,8 @@
 #include "sim/world.h"
 
 enum { COMPACT_CHANCE = 400000, DEAF_CHANCE = 300000, LEADER_CHANCE = 600000, NEW_POD_CHANCE = 500000, REST_CHANCE = 100000 };
+enum { SERVER_CLOCK_CHANCE = 300000, ALONE_CHANCE = 700000, UNREACHABLE_CHANCE = 800000, CLONE_CHANCE = 300000 };
+enum { SET_LATER_CHANCE = 250000, ISOLATION_MOST_S = 120 };
 
 /* ---- the victim ---- */
 
@@ -103,13 +105,25 @@ void fault_stop_wall(struct world *w, int at)
     node->wall_moved_at = w->now;
 }
 
-static void set_wall(struct world *w, int at)
+static void move_wall(struct world *w, int at, int64_t by)
 {
     struct node *node = &w->node[at];
     int64_t shows = world_clock(w, at).wall_ns;
     node->clocks.wall_stuck = false;
-    node->clocks.wall_offset = shows - w->now + prng_range(&w->random, -7200, 7200) * SIM_S;
+    node->clocks.wall_offset = shows - w->now + by;
     node->wall_moved_at = w->now;
+}
+
+/* Returns true when candidates compare the times of the server. */
+static bool has_dates(const struct world *w)
+{
+    return w->menu.without_key_file && w->setup.depth == DEPTH_BYTES;
+}
+
+static void move_server_wall(struct world *w, int64_t by)
+{
+    w->server_ahead_ns += by;
+    world_fault(w, SIM_NOBODY, "the server has its wall clock set", false);
 }
 
 static void clock(struct world *w, int who)
@@ -119,8 +133,10 @@ static void clock(struct world *w, int who)
     int what = prng_index(&w->random, w->driver->steady_clocks ? 2 : 3);
     if (w->setup.camel)
         return; /* that lock needs wall clocks that are close to each other */
-    if (what == 0) {
-        set_wall(w, at);
+    if (has_dates(w) && prng_chance(&w->random, SERVER_CLOCK_CHANCE)) {
+        move_server_wall(w, prng_range(&w->random, -7200, 7200) * SIM_S);
+    } else if (what == 0) {
+        move_wall(w, at, prng_range(&w->random, -7200, 7200) * SIM_S);
         world_fault(w, who, "has its wall clock set", false);
     } else if (what == 1) {
         fault_stop_wall(w, at);
@@ -215,6 +231,30 @@ static void crash(struct world *w, int who)
     world_fault(w, who, work_too ? "is killed with its work" : "is killed, its work lives on", false);
     process_crash(w, who, work_too);
     process_begin_again(w, who, prng_span(&w->random, SIM_MS, 30 * SIM_S));
+}
+
+/* The Pods stay on the machine. Their local locks are gone. */
+static void reboot(struct world *w, int who)
+{
+    int at = w->process[who].node;
+    int64_t down = prng_span(&w->random, 100 * SIM_MS, 30 * SIM_S);
+    if (few_slots_left(w))
+        return;
+
+    world_fault(w, who, "has its machine rebooted", false);
+    w->node[at].reboots++;
+    for (int i = 0; i < w->process_count; i++) {
+        if (w->process[i].node != at)
+            continue;
+        if (w->process[i].alive && !w->process[i].doomed)
+            process_begin_again(w, i, down);
+        process_crash(w, i, true);
+    }
+}
+
+static void block_messages(struct world *w, int at, int64_t span)
+{
+    w->node[at].deaf_until = time_max(w->node[at].deaf_until, w->now + span);
 }
 
 static void twin(struct world *w, int who)
@@ -312,6 +352,81 @@ static void deploy(struct world *w, int who)
         world_at(w, at + prng_span(&w->random, SIM_MS, 5 * SIM_S), on_new_pod, SIM_NOBODY, (uint32_t)new_node, 0);
 }
 
+/* ---- a leader that works behind a partition ---- */
+
+/* Sets the wall clocks forward so that the record seems older: none, the server's, that of machine e->what, or both. */
+static void on_wrong_time(struct world *w, const struct event *e)
+{
+    int64_t by = prng_range(&w->random, SIM_S, 2 * w->longest_wait_ns);
+    if (world_chance(w, MENU_ISOLATE, 500000))
+        move_server_wall(w, by);
+    if (world_chance(w, MENU_ISOLATE, 500000)) {
+        move_wall(w, (int)e->what, by);
+        world_fault(w, SIM_NOBODY, "the machine of the new Pod has its wall clock set", false);
+    }
+}
+
+/* Starts a Pod on machine e->what. e->who is the leader that is cut off. By chance a backup of its record is restored first. */
+static void on_replacement(struct world *w, const struct event *e)
+{
+    static const enum lock_edit restores[] = { LOCK_RESTORE, LOCK_IMPORT, LOCK_FORGE };
+    int at = (int)e->what;
+    if (w->healing || few_slots_left(w))
+        return;
+
+    if (world_chance(w, MENU_DEPLOY, 500000))
+        w->driver->operate(w, restores[prng_index(&w->random, sizeof restores / sizeof *restores)], 0, w->process[e->who].name);
+    bool is_set_later = prng_chance(&w->random, SET_LATER_CHANCE);
+    world_at(w, w->now + (is_set_later ? SIM_S : 0), on_wrong_time, SIM_NOBODY, e->what, 0);
+
+    if (!w->node[at].clocks.suspended && world_chance(w, MENU_CLONE, CLONE_CHANCE)) {
+        world_fault(w, e->who, "has its machine started again elsewhere", false);
+        process_clone(w, e->who, at);
+    } else {
+        on_new_pod(w, e);
+    }
+}
+
+/* Cuts off all machines but one, for e->what seconds. The leader's is among them. */
+static void on_isolation(struct world *w, const struct event *e)
+{
+    int64_t span = e->what * SIM_S;
+    int leader = world_leader(w, 0);
+    if (w->healing || leader == SIM_NOBODY || w->process[leader].elector != ELECTOR_OURS)
+        return;
+
+    int spared = spare_node(w, &w->group[0].judge, leader);
+    if (spared == w->process[leader].node)
+        spared = (spared + 1) % w->setup.nodes;
+    world_fault(w, leader, "is cut off, and so are most others", false);
+    for (int n = 0; n < w->setup.nodes; n++)
+        if (n != spared)
+            fault_cut(w, n, CUT_BOTH, false, span);
+    if (prng_chance(&w->random, UNREACHABLE_CHANCE)) /* else the new Pod promises to the leader, and so waits whatever the age is */
+        block_messages(w, spared, span);
+    process_report_hindered(w);
+    world_at(w, w->now + prng_range(&w->random, SIM_MS, span / 3), on_replacement, leader, (uint32_t)spared, 0);
+}
+
+/* By chance the other processes end first, and the leader has time to become its own heir. No other fault is drawn meanwhile: a leader
+ * works behind a partition only if all goes well for it. */
+static void isolate(struct world *w, int who)
+{
+    int64_t at = w->now + prng_range(&w->random, 0, w->longest_lease_ns), span_s = prng_range(&w->random, 1, ISOLATION_MOST_S);
+    if (w->setup.nodes < 2 || w->process[who].elector != ELECTOR_OURS || few_slots_left(w))
+        return;
+
+    if (prng_chance(&w->random, ALONE_CHANCE)) {
+        world_fault(w, who, "loses all other candidates", false);
+        for (int i = 0; i < w->process_count; i++)
+            if (i != who)
+                process_crash(w, i, true);
+        at += w->longest_lease_ns;
+    }
+    world_at(w, at, on_isolation, SIM_NOBODY, (uint32_t)span_s, 0);
+    w->calm_until = at + span_s * SIM_S / 2;
+}
+
 /* ---- the menu ---- */
 
 static void strike(struct world *w, enum menu_item item, int who)
@@ -357,6 +472,16 @@ static void strike(struct world *w, enum menu_item item, int who)
         break;
     case MENU_CRASH:
         crash(w, who);
+        break;
+    case MENU_REBOOT:
+        reboot(w, who);
+        break;
+    case MENU_UDP:
+        world_fault(w, who, "receives no messages", false);
+        block_messages(w, node, prng_range(&w->random, SIM_S, 60 * SIM_S));
+        break;
+    case MENU_ISOLATE:
+        isolate(w, who);
         break;
     case MENU_TWIN:
         twin(w, who);
@@ -408,7 +533,8 @@ static void on_fault(struct world *w, const struct event *e)
     /* What a deployment causes can take several leases, and each further edit would begin all waits anew. */
     bool rests = item == MENU_DEPLOY && prng_chance(&w->random, 500000);
     rests = rests || (w->menu.rollouts && prng_chance(&w->random, REST_CHANCE)); /* so that a gap can reach its bound */
-    world_at(w, w->now + (rests ? 30 * SIM_S : prng_span(&w->random, 20 * SIM_MS, 8 * SIM_S)), on_fault, SIM_NOBODY, 0, 0);
+    int64_t next = w->now + (rests ? 30 * SIM_S : prng_span(&w->random, 20 * SIM_MS, 8 * SIM_S));
+    world_at(w, time_max(next, w->calm_until), on_fault, SIM_NOBODY, 0, 0);
 }
 
 void fault_begin(struct world *w)
@@ -426,7 +552,7 @@ void fault_heal(struct world *w)
     for (int n = 0; n < w->setup.nodes; n++) {
         struct node *node = &w->node[n];
         node->cut_up = node->cut_down = node->refused = false;
-        node->delay_ns = 0;
+        node->delay_ns = node->deaf_until = 0;
         wake(w, n);
     }
     for (int i = 0; i < w->process_count; i++) {

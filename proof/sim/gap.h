@@ -16,7 +16,7 @@ enum gap_exception {
     GAP_DESTROYED,    /* it was killed, and no process has taken its local lock */
     GAP_EDITED,       /* an operator has changed the record, and none of the three has seen this and can lead */
     GAP_RESTORED,     /* an operator has written a backup that looks like the record of a later leader */
-    GAP_NO_LEASE,     /* the Lease does not exist */
+    GAP_NO_LEASE,     /* the Lease does not exist, and the candidates have a key file */
     GAP_FORMER_HEIRS, /* the Lease was deleted, and the heirs that could lead had received it with a seat that they had withdrawn */
     GAP_EXCEPTIONS
 };
@@ -24,12 +24,13 @@ enum gap_exception {
 /* A set of processes has a bit for each. */
 struct gap_process {
     int64_t hindered_at;
-    int64_t able_at;       /* from then on it campaigns, and has recovered from all faults */
-    int64_t waits_until;   /* for the edit `met_edit`, if it may have had the lengthened lease when it met it */
-    uint64_t met_edit;     /* the version of the last edit that it has received */
-    int64_t led_at;        /* when its last term began or resumed */
-    int64_t hears_at;      /* from then on no message between it and another candidate was lost */
-    int64_t follows_since; /* when it first received a record of the leader `follows` */
+    int64_t able_at;                 /* from then on it campaigns, and has recovered from all faults */
+    int64_t waits_until;             /* for the last edit that it has met, if it may have had the lengthened lease then */
+    uint64_t newest;                 /* the version that it has received last */
+    char uid[LEASEHOLD_UID_MAX + 1]; /* of that version */
+    int64_t led_at;                  /* when its last term began or resumed */
+    int64_t hears_at;                /* from then on no message between it and another candidate was lost */
+    int64_t follows_since;           /* when it first received a record of the leader `follows` */
     uint64_t follows, followed_version;
     int64_t followed_stamp_us;
     uint64_t seat;               /* 0: its first one */

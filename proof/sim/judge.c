@@ -26,6 +26,7 @@ void judge_fact(struct judge *j, const struct fact *f)
     check_fenced(j, f);
     check_leading(j, f);
     check_heirs(j, f);
+    check_evidence(j, f);
     check_needless(j, f);
     check_listener(j, f);
     check_liveness(j, f);

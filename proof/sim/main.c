@@ -47,7 +47,8 @@ static void usage(FILE *to)
           "  --authors        with --depth core: the server says who wrote the record, as metadata.managedFields does\n"
           "  --outlive        work may outlive an outage by the promises of heirs; implies --authors and --lock lease\n"
           "  --rollouts       --outlive for an hour, in Pods that are rolled out, drained and scaled; bounds each gap in the work\n"
-          "  --no-key-file       with these two: candidates create the lock, and a leader can be its own heir\n"
+          "  --no-key-file    with one of these two: candidates create the lock, and a leader can be its own heir; with --depth bytes, a\n"
+          "                   reboot or the age of the record shortens a wait\n"
           "  --strained       the server rejects most requests and answers the others after up to 4 s, for the whole time of faults\n"
           "  --lock KIND      with --depth service: configmap (default) or lease\n"
           "  --policy P       priorities: the candidates have different ones; slots: with --depth service, each leads one group\n"
@@ -55,7 +56,7 @@ static void usage(FILE *to)
           "  --replay FILE    run what FILE says, as --shrink has written it\n"
           "  --shrink FILE    write the first failing run to FILE, made smaller: less time, fewer candidates, fewer faults\n"
           "  --keep-going     do not stop at the first failing seed\n"
-          "  --combinations   print each allowed combination of the switches from --depth to --policy, and exit\n"
+          "  --combinations   print each allowed combination of the switches from --depth to --policy, with each menu, and exit\n"
           "Ends with 1 when a rule was broken.\n",
           to);
 }
@@ -239,6 +240,12 @@ static void report_gaps(const struct check_counts *c)
         printf("exception %s: %llu gaps\n", gap_exception_name((enum gap_exception)i), (unsigned long long)c->long_gaps[i]);
 }
 
+static void report_cases(const struct check_counts *c)
+{
+    for (int i = 0; i < CHECK_CASES; i++)
+        printf("case %s: %llu times\n", check_case_name((enum check_case)i), (unsigned long long)c->cases[i]);
+}
+
 /* Shrinks the first failing run, and writes it to a file. Returns -1 if the file cannot be written. */
 static int write_shrunk(struct world *w, uint64_t seed, const struct choices *c)
 {
@@ -283,6 +290,8 @@ static int run_all(struct world *w, const struct choices *c)
     report(&w->counts, &t);
     if (c->menu.rollouts)
         report_gaps(&w->counts);
+    if (c->menu.without_key_file)
+        report_cases(&w->counts);
     if (t.failed && c->shrink && write_shrunk(w, first, c) < 0)
         return 2;
     if (!t.failed && t.events < c->events_min) {

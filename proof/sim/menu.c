@@ -9,13 +9,37 @@ enum { DRIFT_CHANCE = 120000, ODD_CHANCE = 150000, ODD_TRIES = 32, LONGEST_MS = 
 #define MS INT64_C(1000000)
 
 static const char *const names[MENU_ITEMS] = {
-    [MENU_DELAY] = "delay",         [MENU_LOSS] = "loss",     [MENU_LATE] = "late",       [MENU_DUPLICATE] = "duplicate",
-    [MENU_PARTITION] = "partition", [MENU_SERVER] = "server", [MENU_WATCH] = "watch",     [MENU_FREEZE] = "freeze",
-    [MENU_SUSPEND] = "suspend",     [MENU_CRASH] = "crash",   [MENU_TWIN] = "twin",       [MENU_DELETE] = "delete",
-    [MENU_EDIT] = "edit",           [MENU_LABEL] = "label",   [MENU_CLOCK] = "clock",     [MENU_RESIGN] = "resign",
-    [MENU_WORK] = "work",           [MENU_MIXED] = "mixed",   [MENU_FOREIGN] = "foreign", [MENU_NEIGHBOUR] = "neighbour",
-    [MENU_CAMEL] = "camel",         [MENU_DRIFT] = "drift",   [MENU_RESTORE] = "restore", [MENU_PAUSE] = "pause",
-    [MENU_DEPLOY] = "deploy",       [MENU_LAG] = "lag",       [MENU_GROWN] = "grown",
+    [MENU_DELAY] = "delay",
+    [MENU_LOSS] = "loss",
+    [MENU_LATE] = "late",
+    [MENU_DUPLICATE] = "duplicate",
+    [MENU_PARTITION] = "partition",
+    [MENU_SERVER] = "server",
+    [MENU_WATCH] = "watch",
+    [MENU_FREEZE] = "freeze",
+    [MENU_SUSPEND] = "suspend",
+    [MENU_CRASH] = "crash",
+    [MENU_TWIN] = "twin",
+    [MENU_DELETE] = "delete",
+    [MENU_EDIT] = "edit",
+    [MENU_LABEL] = "label",
+    [MENU_CLOCK] = "clock",
+    [MENU_RESIGN] = "resign",
+    [MENU_WORK] = "work",
+    [MENU_MIXED] = "mixed",
+    [MENU_FOREIGN] = "foreign",
+    [MENU_NEIGHBOUR] = "neighbour",
+    [MENU_CAMEL] = "camel",
+    [MENU_DRIFT] = "drift",
+    [MENU_RESTORE] = "restore",
+    [MENU_PAUSE] = "pause",
+    [MENU_DEPLOY] = "deploy",
+    [MENU_LAG] = "lag",
+    [MENU_GROWN] = "grown",
+    [MENU_REBOOT] = "reboot",
+    [MENU_UDP] = "udp",
+    [MENU_ISOLATE] = "isolate",
+    [MENU_CLONE] = "clone",
 };
 
 const char *menu_item_name(enum menu_item item)
@@ -46,6 +70,10 @@ void menu_draw(struct menu *m, const struct menu *allowed, struct prng *random)
     m->has[MENU_DRIFT] = allowed->has[MENU_DRIFT] && (prng_next(&apart), prng_chance(&apart, DRIFT_CHANCE));
     m->has[MENU_PAUSE] = allowed->has[MENU_PAUSE] && (all || prng_chance(&apart, 500000));
     m->has[MENU_DEPLOY] = allowed->has[MENU_DEPLOY] && (all || prng_chance(&apart, 500000));
+
+    bool has_pod_rules = allowed->without_key_file && allowed->depth == DEPTH_BYTES;
+    for (int i = MENU_REBOOT; i <= MENU_CLONE; i++)
+        m->has[i] = has_pod_rules && allowed->has[i] && (all || prng_chance(&apart, 500000));
 }
 
 bool menu_strikes(struct menu *m)

@@ -37,6 +37,11 @@ enum menu_item {
     MENU_DRIFT,  /* clock rates off by more than rho */
     MENU_PAUSE,  /* every second process freezes its work when the lease could not be renewed, see MENU_PAUSE in work.c */
     MENU_DEPLOY, /* a deployment tool creates, replaces or restores the lock, see deploy() in fault.c */
+    /* Only with --depth bytes and --no-key-file. */
+    MENU_REBOOT,  /* a machine starts again, with another boot ID */
+    MENU_UDP,     /* a machine receives no messages of other candidates */
+    MENU_ISOLATE, /* a new Pod starts while the leader is cut off, perhaps with wrong wall clocks; see isolate() in fault.c */
+    MENU_CLONE,   /* that Pod is a copy of the leader's */
     /* Not a part of "all", so that a seed without it keeps its history. */
     MENU_LAG,   /* for a while all writes are applied late, or all requests are slow while the watches are silent */
     MENU_GROWN, /* not for whole services: the default lease of `run` or `inject`, and programs that load; see menu_grown_settings() */
@@ -68,7 +73,7 @@ struct menu {
     bool authors;  /* only for DEPTH_CORE: the server says who wrote the record */
     bool outlive;  /* only with authors: work may outlive an outage, see core_heirs.c */
     bool rollouts; /* only with outlive: the candidates are Pods (pods.c), and each gap in the work has a bound (check_gap.c) */
-    bool without_key_file; /* only with outlive: no key file, so candidates create the lock, and a leader can be its own heir */
+    bool without_key_file; /* only with outlive: candidates create the lock, and a leader can be its own heir */
     bool strained;         /* the server rejects most requests, and takes seconds for the others, as long as there are faults */
     int candidates;        /* 0: 2 to 5 by seed */
     int64_t time_ns;       /* how long there are faults; after that all of them end */

@@ -85,6 +85,8 @@ static bool read_line(struct replay *r, const char *name, char *value)
         return r->menu.outlive = r->menu.authors = strcmp(value, "yes") == 0;
     if (strcmp(name, "rollouts") == 0)
         return r->menu.rollouts = r->menu.outlive = r->menu.authors = strcmp(value, "yes") == 0;
+    if (strcmp(name, "no-key-file") == 0)
+        return r->menu.without_key_file = strcmp(value, "yes") == 0;
     if (strcmp(name, "strained") == 0)
         return r->menu.strained = strcmp(value, "yes") == 0;
     if (strcmp(name, "shared") == 0)
@@ -145,6 +147,8 @@ void replay_write(FILE *to, const struct replay *r, const char *why)
         fputs("outlive yes\n", to);
     if (r->menu.rollouts)
         fputs("rollouts yes\n", to);
+    if (r->menu.without_key_file)
+        fputs("no-key-file yes\n", to);
     if (r->menu.strained)
         fputs("strained yes\n", to);
     fputs("menu ", to);

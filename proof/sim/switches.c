@@ -1,7 +1,7 @@
 #include "sim/switches.h"
 
 enum { DEPTHS = DEPTH_BYTES + 1, POLICIES = MENU_SLOTS + 1 };
-enum { LEASE = 1, SHARED = 2, AUTHORS = 4, OUTLIVE = 8, ROLLOUTS = 16, STRAINED = 32, FLAG_SETS = 64 };
+enum { LEASE = 1, SHARED = 2, AUTHORS = 4, OUTLIVE = 8, ROLLOUTS = 16, STRAINED = 32, NO_KEY_FILE = 64, FLAG_SETS = 128 };
 
 const char *switches_conflict(const struct menu *m)
 {
@@ -11,6 +11,8 @@ const char *switches_conflict(const struct menu *m)
         return "--shared needs --depth core or store";
     if (m->outlive && shares_object)
         return "--outlive and --rollouts need a Lease, so they exclude --shared and --lock configmap";
+    if (m->without_key_file && !m->outlive)
+        return "--no-key-file needs --outlive or --rollouts";
     if (m->authors && !m->outlive && m->depth != DEPTH_CORE)
         return "--authors needs --depth core";
     if (m->authors && m->shared)
@@ -29,7 +31,7 @@ static bool is_canonical(const struct menu *m)
     return !m->rollouts && (!is_lease || m->depth == DEPTH_BYTES);
 }
 
-static void print(FILE *to, const struct menu *m)
+static void print(FILE *to, const struct menu *m, const char *faults)
 {
     fprintf(to, "--depth %s", menu_depth_name(m->depth));
     if (m->outlive)
@@ -47,7 +49,18 @@ static void print(FILE *to, const struct menu *m)
         fputs(" --strained", to);
     if (m->policy != MENU_EQUAL)
         fprintf(to, " --policy %s", menu_policy_name(m->policy));
+    if (faults)
+        fprintf(to, " --menu %s", faults);
     fputc('\n', to);
+}
+
+/* The menu `all` lacks two items. `grown` has no effect on whole services or in a shared object. */
+static void print_with_menus(FILE *to, const struct menu *m)
+{
+    print(to, m, NULL);
+    print(to, m, "all,lag");
+    if (m->depth != DEPTH_BYTES && !m->shared)
+        print(to, m, "all,grown");
 }
 
 void switches_list(FILE *to)
@@ -62,8 +75,9 @@ void switches_list(FILE *to)
                                   .authors = flags & AUTHORS,
                                   .outlive = flags & OUTLIVE,
                                   .rollouts = flags & ROLLOUTS,
+                                  .without_key_file = flags & NO_KEY_FILE,
                                   .strained = flags & STRAINED };
                 if (is_canonical(&m) && !switches_conflict(&m))
-                    print(to, &m);
+                    print_with_menus(to, &m);
             }
 }

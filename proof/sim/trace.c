@@ -106,6 +106,19 @@ static void say(const struct fact *f, int node)
     case FACT_SUCCEEDS:
         printf("has the local lock of #%d", f->other);
         break;
+    case FACT_REBOOTED:
+        printf("runs in the Pod of #%d after a reboot", f->other);
+        break;
+    case FACT_CLONED:
+        printf("runs in a copy of the Pod of #%d", f->other);
+        break;
+    case FACT_DATED:
+        printf("is shown an age of %.3f s by the server's clock, and %.3f s by its own", (double)f->server_age_ns / 1e9,
+               (double)f->age_ns / 1e9);
+        break;
+    case FACT_NOTED:
+        printf("changes the note `withdrawn`%s", withdrawals_cover(f->withdrawn, f->after) ? ", which covers the record" : "");
+        break;
     case FACT_WITHDRAWS:
         printf("withdraws");
         break;

@@ -108,6 +108,11 @@ leasehold_time world_clock(const struct world *w, int node)
     return clocks_read(&w->node[node].clocks, w->now);
 }
 
+int64_t world_server_wall_ns(const struct world *w)
+{
+    return SIM_FIRST_WALL + w->now + w->server_ahead_ns;
+}
+
 int64_t world_true_time(const struct world *w, int node, int64_t boot_ns)
 {
     return clocks_when_boot(&w->node[node].clocks, 0, boot_ns);

@@ -76,7 +76,8 @@ struct work_order {
 struct reply {
     enum transport_outcome outcome;
     int64_t retry_after_ns;
-    struct lock_answer lock; /* code: the HTTP status; the server sets record and version only with --depth core or store */
+    int64_t date_ns, written_ns; /* with --depth bytes: the server's wall clock at this answer, and at the last write of the record */
+    struct lock_answer lock;     /* code: the HTTP status; the server sets record and version only with --depth core or store */
 };
 
 /* A request of a process, or a watch. Events and parcels hold references to it, and there is at least one until it is done. */
@@ -202,6 +203,7 @@ struct process {
     enum pod_phase pod;
     bool is_old; /* a rolling update will replace its Pod */
     int node;
+    uint64_t pod_uid, boot_id;
     char name[SIM_NAME_MAX];
     struct world *world;
     struct election_settings settings;
@@ -227,6 +229,8 @@ struct node {
     struct clocks clocks;
     bool adrift; /* their rates are off by more than rho */
     bool cut_up, cut_down, refused;
+    uint32_t reboots;
+    int64_t deaf_until;     /* with --depth bytes: it receives no messages of candidates until then */
     int64_t delay_ns;       /* of one way, at most */
     int64_t serve_delay_ns; /* added to each request of this machine */
     int64_t stamp_us;       /* the newest one written by client-go's and fabric8's electors */
@@ -292,6 +296,7 @@ struct world {
     int64_t now;
     bool healing, ended, failed;
     int nested;            /* calls of world_run_others() that have not returned */
+    int64_t calm_until;    /* no further fault is drawn before this */
     int64_t landing_until; /* no request under way reaches the server after this */
     int64_t longest_wait_ns, longest_lease_ns;
     int process_count;
@@ -315,6 +320,8 @@ struct world {
     /* Of bytes. */
     const struct dialect *dialect;
     struct store *store;
+    int64_t server_ahead_ns; /* by how much the server's wall clock is wrong */
+    int64_t written_ns;      /* that clock when the first group's lock was last created, or got another renewTime */
     int64_t replay_ns;
     int replayed;
     int neighbours; /* writes of other clients so far */
@@ -362,6 +369,8 @@ int world_play(struct world *w, int64_t at);
 /* Runs everything else until the process is no longer frozen. */
 void world_run_others(struct world *w, int who);
 leasehold_time world_clock(const struct world *w, int node);
+/* The wall clock of the API server with --depth bytes. */
+int64_t world_server_wall_ns(const struct world *w);
 /* The true time at which CLOCK_BOOTTIME of the node has this value. */
 int64_t world_true_time(const struct world *w, int node, int64_t boot_ns);
 /* Draws how long a process does not notice that its watch is half-open. */
@@ -431,6 +440,8 @@ void camel_on_event(struct world *w, int who, const struct election_event *event
 int process_begin(struct world *w, int node, const char *name, unsigned groups, enum elector elector);
 /* The same after `delay`, with the name of process `like`; SIM_NOBODY: a new name. */
 void process_begin_later(struct world *w, int64_t delay, int like, int node, unsigned groups, enum elector elector);
+/* Starts a copy of the Pod of `who` on another machine. */
+void process_clone(struct world *w, int who, int node);
 /* Starts the process again on its machine after `delay`. */
 void process_begin_again(struct world *w, int who, int64_t delay);
 /* One of our processes has prepared its election for a group. */

@@ -40,6 +40,8 @@ const char *limit_name(enum limit limit)
         [LIMIT_UNINFORMED_HEIRS] = "uninformed-heirs",
         [LIMIT_OTHER_ELECTOR] = "other-elector",
         [LIMIT_WRONG_CLOCK] = "wrong-clock",
+        [LIMIT_WRONG_TIME] = "wrong-time",
+        [LIMIT_CLONED_NODE] = "cloned-node",
     };
     return names[limit];
 }

@@ -13,9 +13,11 @@ enum limit {
     LIMIT_SAME_RECORD,
     LIMIT_LONGER_LEASE,
     LIMIT_UNINFORMED_HEIRS,
-    /* These two need no operator, and limit_of() does not return them. */
+    /* These need no operator, and limit_of() does not return them. */
     LIMIT_OTHER_ELECTOR,
     LIMIT_WRONG_CLOCK,
+    LIMIT_WRONG_TIME,
+    LIMIT_CLONED_NODE,
     LIMITS
 };
 

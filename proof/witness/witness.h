@@ -13,7 +13,7 @@ struct witness {
     int64_t lease_ns;       /* its own lease duration */
     int32_t rate_error_ppm; /* how much too fast its clock may run */
     bool outlives;          /* it has the option outlive */
-    bool creates;           /* nevertheless it creates a missing lock */
+    bool without_key_file;  /* then it takes a lock that it has never seen for a first installation */
     bool shared;            /* other groups write into the object, so that a new version says nothing */
 
     bool knows;           /* it has received the lock, or that there is none */
@@ -44,6 +44,9 @@ struct testimony {
 void witness_receive(struct witness *w, int64_t asked_at, int64_t now, const struct record *r, const struct record_version *version);
 /* The leader or an heir in the newest record has withdrawn, and the candidate may know it. Then the long lease is no reason to wait. */
 void witness_withdrawn(struct witness *w);
+/* The candidate has a reason to think that the newest record is `age_ns` old. Returns from when that age is no reason to wait any more, or
+ * 0 if it says nothing about the wait. */
+int64_t witness_aged(struct witness *w, int64_t now, int64_t age_ns);
 struct testimony witness_testify(const struct witness *w, int64_t now);
 /* The true time in which a clock that is fast by the rate error advances by `span_ns`. */
 int64_t witness_shortest(int64_t span_ns, int32_t rate_error_ppm);

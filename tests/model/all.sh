@@ -32,6 +32,13 @@ search --outlive --evidence --authors --horizon 3 --faults 3 --menu withdraw1,no
 search --outlive --evidence --authors --horizon 8 --faults 1 --menu withdraw --cut-off --candidates 3
 # A candidate without --outlive, while the leader loses its heir and the server.
 search --outlive --plain --authors --horizon 12 --faults 2 --menu name1,cut1
+# Without a key file. Twenty ticks go past the end of the long lease of a leader that is its own heir.
+search --alone --authors --cut-off --skew --horizon 20 --faults 0
+search --alone --authors --cut-off --horizon 10 --faults 1 --menu delete
+search --alone --authors --cut-off --evidence --horizon 10 --faults 1 --menu crash --local-lock
+search --alone --authors --horizon 4 --faults 1 --menu deploy
+search --no-key-file --authors --horizon 10 --faults 1 --menu clear
+search --no-key-file --authors --horizon 4 --faults 2 --menu name1,cut1
 # The lease for a slow server, and the way back to the usual one.
 search --outlive --lengthen --authors --horizon 8 --faults 1 --menu cut
 search --outlive --lengthen --authors --horizon 12 --faults 1 --menu loss

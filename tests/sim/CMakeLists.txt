@@ -33,6 +33,10 @@ add_test(NAME sim/swarm_rollouts_lag COMMAND leasehold-sim --seed 110000 --runs 
 add_test(NAME sim/swarm_grown COMMAND leasehold-sim --seed 130000 --runs ${runs} --depth core --authors --menu all,grown)
 add_test(NAME sim/swarm_grown_outlive COMMAND leasehold-sim --seed 140000 --runs ${runs} --depth core --outlive --menu all,grown)
 add_test(NAME sim/swarm_service_lag COMMAND leasehold-sim --seed 120000 --runs ${runs_service} --depth service --span 60 --rollouts --menu all,lag)
+add_test(NAME sim/swarm_no_key_file COMMAND leasehold-sim --seed 150000 --runs ${runs} --depth core --outlive --no-key-file --menu all,grown)
+add_test(NAME sim/swarm_rollouts_no_key_file COMMAND leasehold-sim --seed 160000 --runs ${runs} --depth core --rollouts --no-key-file)
+add_test(NAME sim/swarm_service_no_key_file COMMAND leasehold-sim --seed 170000 --runs ${runs_service} --depth service --span 60 --rollouts --no-key-file)
+add_test(NAME sim/swarm_isolation COMMAND leasehold-sim --seed 180000 --runs ${runs_service} --depth service --span 60 --outlive --no-key-file --menu isolate)
 # The only heir is killed, and the leader exits while its release hangs.
 add_test(NAME sim/swarm_failed_release COMMAND leasehold-sim --seed 2018948 --runs 1 --depth bytes --span 60 --rollouts)
 add_test(NAME sim/swarm_hard_seeds COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/hard_seeds.sh ${sim} ${CMAKE_CURRENT_SOURCE_DIR}/hard_seeds.txt)
@@ -66,6 +70,9 @@ if(share EQUAL 10) # a part of `make sim-gaps`
   label_tests(sim sim/gaps_core sim/gaps_bytes)
   background_tests(computes sim/gaps_core sim/gaps_bytes)
 endif()
+add_test(NAME sim/cases COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cases.sh ${sim} --seed 190000 --runs 120 --menu isolate,reboot,udp)
+label_tests("sim;search" sim/cases)
+long_tests(sim/cases)
 # On all cores and with all combinations of switches for a little while, as `make sim` does for as long as one likes.
 add_test(NAME sim/all_cores COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/scripts/sim.py ${sim} --time ${share} --seed 7000000)
 set_tests_properties(sim/all_cores PROPERTIES TIMEOUT 120 LABELS "sim;search" PROCESSORS 2)

@@ -13,7 +13,7 @@ trace_mutation(outlive_handover_unheard service heirs script.c)
 mutation(outlive_newcomer_at_once 2000 deploy core --outlive)
 mutation(outlive_plain_candidate_waits_short 200 mixed,partition,crash service --outlive)
 mutation(outlive_long_lease_forgotten 4000 deploy,delete core --outlive)
-mutation(outlive_silence_by_long_lease 200 partition,watch service --outlive)
+mutation(outlive_silence_by_long_lease 200 watch,server service --outlive --candidates 5) # heirs read the lock anyway
 mutation(outlive_promise_to_a_backup 2000 deploy core --outlive)
 trace_mutation(slow_term_from_short_write election slow)
 trace_mutation(slow_short_write_trusted_for_long election slow)
