@@ -1,5 +1,6 @@
-/* A packet from a stranger: without a key file, it is parsed before its signature is checked. What we accept and write again reads back the
- * same. The same bytes are also tried as the note `address`, and as a lock object with the times that give its age. */
+/* A packet from a stranger. heir_peek() sees it before its signature is checked, and each reader of the Lease can sign it for heir_parse().
+ * What we accept and write again reads back the same. The same bytes are also tried as the note `address`, and as a lock object with the
+ * times that give its age. */
 #include <pthread.h>
 
 #include "base/thread.h"
@@ -84,9 +85,11 @@ static void must_survive(const struct heir_message *m)
     if (size == 0) /* with the fields that the packet lacked, it can be too long */
         return;
 
+    uint64_t to, from;
+    MUST(heir_peek(text, size, &to, &from) && to == m->to && from == m->from);
     MUST(heir_parse(text, size, &again));
     MUST(again.to == m->to && again.from == m->from && again.place == m->place && again.zone == m->zone);
-    MUST(again.is_able == m->is_able && again.is_cut_off == m->is_cut_off);
+    MUST(again.is_able == m->is_able && again.is_cut_off == m->is_cut_off && again.priority == m->priority);
     MUST(is_same_time(again.time, m->time) && is_same_time(again.echo, m->echo));
     MUST(strcmp(again.identity, m->identity) == 0);
     must_have_same_lists(m, &again);
@@ -95,6 +98,9 @@ static void must_survive(const struct heir_message *m)
 static void try_packet(const char *text, size_t size)
 {
     struct packet p = { .text = text, .size = size < HEIR_MESSAGE_MAX ? size : HEIR_MESSAGE_MAX };
+    uint64_t to, from;
+    (void)heir_peek(p.text, p.size, &to, &from);
+
     if (count_brackets(&p) > SHALLOW) /* a thread for each input would slow the search down */
         parse_on_small_stack(&p);
     else
