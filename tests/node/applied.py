@@ -41,10 +41,10 @@ def inject_and_apply(place: Place, text: str, *options: str) -> None:
     place.kubectl("apply", "-f", "-", stdin=injected(place, text, *options))
 
 
-def roll_out(app: Application, kind: str, version: str, replicas: int) -> str:
+def roll_out(app: Application, kind: str, version: str, replicas: int, *options: str) -> str:
     """Returns the Pod that works afterwards."""
     place = app.place
-    inject_and_apply(place, manifest(place, kind, version), *([f"--replicas={replicas}"] if replicas > 1 else []))
+    inject_and_apply(place, manifest(place, kind, version), *([f"--replicas={replicas}"] if replicas > 1 else []), *options)
     place.kubectl("rollout", "status", f"{kind}/{NAME}", "--timeout=180s")
     leader = app.settled(replicas)
     ensure(leader == place.holder(NAME), "the worker's Pod does not hold the lock")

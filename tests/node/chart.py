@@ -6,12 +6,10 @@ import collections
 import functools
 import json
 import os
-import re
-import subprocess
 import time
 from collections.abc import Callable, Iterator
 
-from application import NAME, Release, inject_arguments
+from application import NAME, Release
 from node import Node
 from place import PATIENCE_S, Place, ensure, now
 from story import Story as Playable
@@ -211,11 +209,8 @@ def hang(release: Release) -> Iterator[None]:
 
 
 def reinstall(release: Release) -> None:
-    """With --outlive, the Pods of an uninstalled release must still release the lock."""
+    """A chosen --outlive needs no step by hand, and the Pods of an uninstalled release must still release the lock."""
     place, options = release.place, ("--replicas=3", "--outlive=1h", "--healthy-after=1s", "--lease-duration=6s", "--renew-deadline=4s", "--retry-period=1s")
-    notes = subprocess.run([place.node.leasehold, "inject", *inject_arguments(*options)], input=release.helm("template", NAME, f"./{NAME}"),
-                           capture_output=True, text=True, check=True).stderr
-    place.shell(*re.findall(r"^  (.*)", notes, re.MULTILINE))
     release.upgrade("1", *release.post_renderer(*options))
     wait_for(lambda: int(place.field(f"lease/{NAME}", "{.spec.leaseDurationSeconds}") or 0) > 3600, "the long lease", PATIENCE_S, 1)
 

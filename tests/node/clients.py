@@ -8,7 +8,6 @@ import time
 from collections.abc import Callable
 
 from application import NAME, is_ready
-from node import command
 from place import PATIENCE_S, Object, Place, ensure, now
 from story import Story as Playable
 from support.process import wait_for
@@ -55,9 +54,7 @@ def await_startups(site: Website, version: str, count: int) -> None:
 
 
 def worker_metric(site: Website, pod: str) -> list[str]:
-    address = site.place.get("api/v1", f"pods/{pod}")["status"]["podIP"]
-    metrics = command(site.place.node.tools / "bin/busybox", "wget", "-Y", "off", "-qO-", f"http://{address}:14040/metrics")
-    return re.findall(r"^leasehold_worker_ready\S* (\S+)$", metrics, re.MULTILINE)
+    return re.findall(r"^leasehold_worker_ready\S* (\S+)$", site.place.metrics(pod), re.MULTILINE)
 
 
 def good_rollout(site: Website, version: str) -> None:
@@ -155,6 +152,8 @@ def play(story: Story, place: Place) -> None:
     site = Website(place, wrapped=True)
     if story is rollback:  # Helm returns to the options of the installation
         site.options += ("--trial-timeout=30s",)
+    if story is unready:  # its reinstall would wait for the long lease
+        site.options += ("--outlive=0s",)
     with site.in_use():
         story(site)
 

@@ -1,4 +1,5 @@
 """Makes a test of each story of life.py. The selected stories are played together on one node, and each test reports one result."""
+import defaults
 import life
 import pytest
 from interop.realserver import REPOSITORY
@@ -15,7 +16,7 @@ def seconds(text: str) -> float:
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--only", default="", help="how the names of the stories begin, as sidecar,chart_life,outlive")
-    parser.addoption("--outage", default="90s", type=seconds, help="for outlive, as 30m (%(default)s)")
+    parser.addoption("--outage", default=f"{defaults.OUTAGE_S}s", type=seconds, help="for --only=outlive, as 30m (%(default)s)")
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:

@@ -1,4 +1,4 @@
-"""docs/failover.md after a conversion: two options and a Secret, on the Lease that a candidate has created (`make node-test ONLY=fast_failover`)."""
+"""docs/failover.md after a conversion: two options, on the Lease that a candidate has created (`make node-test ONLY=fast_failover`)."""
 from guides import await_only_ready_pods
 from interop.realserver import REPOSITORY
 from outlive import SOON_S, alone, heirs, lead
@@ -34,7 +34,7 @@ def fast_failover(place: Place) -> None:
     inject.play_fence(command, None)
     lease, since = place.lease()["metadata"]["uid"], now()
 
-    failover.play("With `inject`", None, None)
+    failover.play("With `inject`", None)
     await_only_ready_pods(place, 3)
     leader = lead(place)
     ensure(place.gap(since) < SOON_S, f"the rollout has waited for the long lease: {place.work(since)}")

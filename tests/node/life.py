@@ -17,6 +17,7 @@ from collections.abc import Callable
 import chart
 import clients
 import cron_job
+import defaults
 import image_settings
 import installer
 import laptop
@@ -366,13 +367,15 @@ TESTS: tuple[Test, ...] = (fast_failover, zone, service, sidecar, sidecar_contri
 
 
 def all_stories() -> dict[str, Story]:
-    """The longest begin first. Those of outlive come last, since their Pods stay until the end."""
+    """The longest begin first. Those that wait for an outage come last, since their Pods stay until the end."""
     def by_name(tests: tuple[Test, ...]) -> dict[str, Story]:
         return {test.__name__: test for test in tests}
-    return {**by_name(LONG_TESTS), **by_name(two_releases.TESTS), **by_name(laptop.TESTS), **by_name(updates.TESTS),
+    return {**by_name(LONG_TESTS), **by_name(two_releases.TESTS), **by_name(defaults.TESTS), **by_name(stranded.TESTS),
+            **by_name(laptop.TESTS), **by_name(updates.TESTS),
             **chart.stories(), **clients.stories(), **by_name(live_pod.TESTS),
-            **by_name(migrations.TESTS), **by_name(installer.TESTS), **by_name(pod_name.TESTS), **by_name(stranded.TESTS), **by_name(switches.TESTS),
-            **by_name(image_settings.TESTS), **by_name(pre_stop.TESTS), **by_name(cron_job.TESTS), **by_name(TESTS), **outlive.stories()}
+            **by_name(migrations.TESTS), **by_name(installer.TESTS), **by_name(pod_name.TESTS), **by_name(switches.TESTS),
+            **by_name(image_settings.TESTS), **by_name(pre_stop.TESTS), **by_name(cron_job.TESTS), **by_name(TESTS),
+            **defaults.SERVICES, **outlive.stories()}
 
 
 def named(stories: list[Played], *beginnings: str) -> list[Played]:
@@ -396,8 +399,12 @@ def play(node: Node, stories: list[Played], outage_s: float) -> None:
             story.go_on()
     if named(stories, "chart"):
         chart.print_table()
-    if paused := named(stories, "outlive"):
-        outlive.outage(node, paused, outage_s)
+
+    paused, services = named(stories, "outlive"), named(stories, *defaults.SERVICES)
+    if services:
+        defaults.stop_server(node, services)
+    if paused or services:
+        outlive.outage(node, paused, services, outage_s)
 
 
 def test_story(played: dict[str, Played], name: str) -> None:

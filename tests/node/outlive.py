@@ -3,7 +3,6 @@
 All Pods of a node have the same server. So these stories share an outage, each in a namespace of its own. A story is a generator: it pauses
 when the outage may begin, and again when it has done its part in the middle of it. A third pause waits for a short restart of the server.
 """
-import concurrent.futures
 import functools
 import json
 import os
@@ -20,7 +19,7 @@ from images import STATIC
 from interop.realserver import REPOSITORY
 from node import API, Node, command
 from place import PATIENCE_S, PAUSE_S, Object, Place, container_of, ensure, now, start
-from story import Played
+from story import Played, go_on_together
 from story import Story as Playable
 from support.process import is_alive, wait_for
 
@@ -36,15 +35,23 @@ def short(deployment: Object) -> None:
     container_of(deployment)["args"][:0] = SHORT
 
 
-def heir_identities(place: Place) -> set[str]:
+def heir_identities(place: Place, lease: str = "reports") -> set[str]:
     """The candidates that have promised to wait."""
-    note = json.loads(place.field("lease/reports", r"{.metadata.annotations.leasehold\.dev/address}") or "{}")
+    note = json.loads(place.field(f"lease/{lease}", r"{.metadata.annotations.leasehold\.dev/address}") or "{}")
     return set(filter(None, note.get("heirs", ())))
 
 
-def heirs(place: Place) -> set[str]:
+def heirs(place: Place, lease: str = "reports") -> set[str]:
     """Their Pods."""
-    return {name.split("_")[0] for name in heir_identities(place)}
+    return {name.split("_")[0] for name in heir_identities(place, lease)}
+
+
+def await_heirs(place: Place, lease: str, replicas: int) -> None:
+    """Of a workload that has settled, with at most three Pods. All standbys are heirs, and a single Pod is its own."""
+    def are_named() -> bool:
+        names = place.names()
+        return len(names) == replicas and heirs(place, lease) == (names - {place.holder(lease)} or names)
+    wait_for(are_named, lambda: f"the heirs among {place.names()}, not {heirs(place, lease)}", PATIENCE_S, 1)
 
 
 def lead(place: Place) -> str:
@@ -57,14 +64,14 @@ def lead(place: Place) -> str:
     return place.worker()
 
 
-def alone(place: Place, leader: str) -> Callable[[str], None]:
+def alone(place: Place, leader: str, container: str = "reports") -> Callable[[str], None]:
     """Returns a function that cuts the leader off from the server and the other Pods (`add`), or ends this (`del`)."""
-    process = place.processes(leader)[0]
+    process = place.processes(leader, container)[0]
     others = [pod["status"]["podIP"] for pod in place.pods() if pod["metadata"]["name"] != leader]
 
     def change(how: str) -> None:
         for address in (API, *others):
-            command("nsenter", "-t", process, "-n", place.node.tools / "bin/busybox", "ip", "route", how, "blackhole", f"{address}/32")
+            place.blackhole(process, how, address)
     return change
 
 
@@ -95,7 +102,7 @@ def nothing_else(place: Place) -> Iterator[None]:
     wait_for(lambda: place.worker() not in old, "a new Pod to work", PATIENCE_S, 0.2)  # an old one may still be ending
     ensure_soon(place, since)
     leader, since = lead(place), now()
-    place.shell(re.findall(r"```sh\n(kubectl annotate .*?)```", (REPOSITORY / "docs/outlive.md").read_text(), re.DOTALL)[0])
+    place.shell(re.findall(r"```sh\n(kubectl annotate .*?)```", (REPOSITORY / "docs/reference/outlive.md").read_text(), re.DOTALL)[0])
     yield
     yield
     lead(place)
@@ -183,10 +190,11 @@ GATE = "/dev/shm/end"
 PROVEN = {"name": "LEASEHOLD_POD_REVISION", "value": "proven"}
 DRAINS = {"name": "WORKER", "value": "--ignore-term"}
 ONLY_BY_KUBELET = '[ -z "$LEASEHOLD_FENCING_TOKEN" ] || exit 0'  # the hook holds deleted Pods, and must not hold a handover
+KEY_FILE = "--outlive-key-file=/.leasehold/outlive/key"
 
 
 class Injected:
-    """Three Pods behind a Service, installed with the commands that `inject` prints."""
+    """Three Pods behind a Service, installed with the commands that `inject` prints for a key file."""
 
     def __init__(self, place: Place, variable: Object, *options: str) -> None:
         self.place, self.variable, self.options = place, variable, options
@@ -235,24 +243,28 @@ class Injected:
 
 def crash_before_heirs(place: Place) -> None:
     """The crash stories have no sidecar, which would release the lease."""
-    app = Injected(place, PROVEN, "--replicas=3", "--no-sidecar", "--stop-signal=TERM")
+    app = Injected(place, PROVEN, KEY_FILE, "--replicas=3", "--no-sidecar", "--stop-signal=TERM")
     leader, others = app.begin_rollout()
     place.kill(leader)
     app.end(others)
     app.ensure_new_worker()
 
 
-def crash_after_heirs(place: Place) -> None:
-    app = Injected(place, PROVEN, "--replicas=3", "--no-sidecar", "--stop-signal=TERM")
+def crash_after_heirs(place: Place, key: str = KEY_FILE) -> None:
+    app = Injected(place, PROVEN, key, "--replicas=3", "--no-sidecar", "--stop-signal=TERM")
     leader, others = app.begin_rollout()
     app.end(others)
     place.kill(leader)
     app.ensure_new_worker()
+
+
+def crash_without_key_file(place: Place) -> None:
+    crash_after_heirs(place, "--outlive-key-file=")
 
 
 def crash_in_recreate(place: Place) -> None:
     """The leader is killed while it drains. Only then does Kubernetes create the new Pods."""
-    app = Injected(place, DRAINS, "--drain-timeout=1m", "--no-sidecar", "--stop-signal=TERM")
+    app = Injected(place, DRAINS, KEY_FILE, "--drain-timeout=1m", "--no-sidecar", "--stop-signal=TERM")
     leader, others = app.begin_rollout()
     app.terminate([leader])
     wait_for(lambda: "asked to exit" in place.kubectl("logs", leader), "the leader to drain", PATIENCE_S, 1)
@@ -263,7 +275,7 @@ def crash_in_recreate(place: Place) -> None:
 
 def server_restart(place: Place) -> Iterator[None]:
     """In the long outage, all Pods stay ready, and the Service keeps its leader. Then all old Pods of a rollout end while the server restarts."""
-    app = Injected(place, PROVEN, "--replicas=3")
+    app = Injected(place, PROVEN, KEY_FILE, "--replicas=3")
     addresses = [pod["status"]["podIP"] for pod in place.pods()]
     lead(place)
     yield
@@ -280,7 +292,7 @@ def server_restart(place: Place) -> Iterator[None]:
     app.ensure_new_worker()
 
 
-ROLLOUTS = crash_before_heirs, crash_after_heirs, crash_in_recreate, server_restart
+ROLLOUTS = crash_before_heirs, crash_after_heirs, crash_without_key_file, crash_in_recreate, server_restart
 
 
 # ---- the outage -----------------------------------------------------------------------------------------------------
@@ -311,18 +323,19 @@ def restart(node: Node, story: Played) -> None:
     story.go_on()
 
 
-def outage(node: Node, paused: list[Played], outage_s: float) -> None:
-    """Plays the stories from their first pause to their end."""
-    with concurrent.futures.ThreadPoolExecutor(len(paused)) as pool:
-        node.kill()
-        away = now()
-        time.sleep(outage_s / 2)
-        list(pool.map(Played.go_on, paused))
-        time.sleep(max(0.0, away + outage_s - now()))
-        node.start()
-        print(f"the API server was away for {now() - away:.0f} s", flush=True)
-        node.restart_clients()
-        list(pool.map(Played.go_on, paused))
+def outage(node: Node, paused: list[Played], services: list[Played], outage_s: float) -> None:
+    """Plays the stories from their first pause to their end. `services` are those of defaults.py, which pause before and during the outage."""
+    go_on_together(services)
+    node.kill()
+    away = now()
+    time.sleep(outage_s / 2)
+    go_on_together(paused)
+    time.sleep(max(0.0, away + outage_s - now()))
+    node.start()
+    print(f"the API server was away for {now() - away:.0f} s", flush=True)
+    go_on_together(services)  # a kubelet that restarts takes each Pod out of its Service
+    node.restart_clients()
+    go_on_together(paused)
 
     for story in paused:
         if story.name.endswith(server_restart.__name__):

@@ -10,10 +10,10 @@ import re
 import signal
 import time
 from typing import Any, NamedTuple
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 
 from interop.realserver import REPOSITORY
-from node import Node, command
+from node import API, Node, command
 from support.overlap import PodStamps, overlapping
 from support.process import tree_of, wait_for
 
@@ -171,6 +171,17 @@ class Place:
         """The Pod in the Lease, empty if nobody holds it."""
         return self.field(f"lease/{lease}", "{.spec.holderIdentity}").split("_")[0]
 
+    def short_lease_s(self, name: str = "reports") -> float:
+        """While the leader has heirs, the spec has the long one."""
+        lease = self.lease(name)
+        heirs_ms = json.loads(lease["metadata"]["annotations"]["leasehold.dev/term"]).get("heirLeaseMs", 0)
+        return float(heirs_ms / 1000 or lease["spec"]["leaseDurationSeconds"])
+
+    def metrics(self, pod: str) -> str:
+        """Of a Pod that `inject` has written."""
+        address = self.get("api/v1", f"pods/{pod}")["status"]["podIP"]
+        return command(self.node.tools / "bin/busybox", "wget", "-Y", "off", "-qO-", f"http://{address}:14040/metrics")
+
     def restarts(self, pod: str) -> int:
         return sum(one["restartCount"] for one in self.get("api/v1", f"pods/{pod}")["status"].get("containerStatuses", ()))
 
@@ -246,6 +257,25 @@ class Place:
 
     def kill(self, pod: str, container: str = "reports") -> None:
         os.kill(self.processes(pod, container)[0], signal.SIGKILL)
+
+    # ---- the network ----
+
+    def in_network_of(self, process: int, *words: object) -> None:
+        command("nsenter", "-t", process, "-n", *words)
+
+    def blackhole(self, process: int, how: str, address: str) -> None:
+        """`add` takes the route to this address from the Pod of the process, `del` returns it."""
+        self.in_network_of(process, self.node.tools / "bin/busybox", "ip", "route", how, "blackhole", f"{address}/32")
+
+    @contextlib.contextmanager
+    def outage(self) -> Iterator[None]:
+        """Only the Pods of this namespace lose the API server, since other stories need it. They must have the sidecar of `inject`."""
+        releasers = [self.processes(pod, "leasehold-release")[0] for pod in self.names()]  # they survive a restart of the application's container
+        for process in releasers:
+            self.blackhole(process, "add", API)
+        yield
+        for process in releasers:
+            self.blackhole(process, "del", API)
 
 
 def start(place: Place, *manifests: str, change: Change = unchanged) -> str:

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Failed requests after an outage of the API server, beside those with a Pod that stays ready.
+"""Failed requests after an outage of the API server that stops the worker, beside those with a Pod that stays ready.
 
     tests/python tests/node/run.py tests/node/recovery.py BUILD LEASEHOLD [--rounds N]
 
@@ -24,7 +24,8 @@ WATCH_S = 45  # the controllers can take so long to reconnect, and only then cha
 
 def install(node: Node, unready: str, on_outage: str) -> Side:
     side = Side(node, f"unready-{unready}-{on_outage}", LEASEHOLD)
-    objects = side.place.parsed(injected(side.place, manifests(side), "--replicas=2", f"--on-outage={on_outage}", program=side.program))
+    objects = side.place.parsed(injected(side.place, manifests(side), "--replicas=2", f"--on-outage={on_outage}", "--outlive=0s",
+                                         program=side.program))
     variables = container_of(next(one for one in objects if one["kind"] == "Deployment"))["env"]
     next(one for one in variables if one["name"] == "LEASEHOLD_UNREADY_IF_STRANDED")["value"] = unready
     side.place.kubectl("apply", "-f", "-", stdin=json.dumps({"apiVersion": "v1", "kind": "List", "items": objects}))

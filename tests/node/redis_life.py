@@ -13,7 +13,8 @@ import time
 from collections.abc import Callable, Iterator
 
 from guides import await_only_ready_pods
-from node import API, NODE, command
+from node import NODE
+from outlive import await_heirs
 from page import Page
 from place import ON_FIRST_NODE, PATIENCE_S, Place, ensure
 from support.process import wait_for
@@ -21,7 +22,7 @@ from support.process import wait_for
 NAME, REPLICAS = "reports", 3  # as in the guide
 LABELS = {"app": NAME}
 PORT = 6379
-OUTAGE_S = 20
+OUTLIVES_S = 120
 SAVE_S = 8  # twice as long as a lease of 15 s allows
 KEYS = 80  # Redis sleeps after it has saved each of them, as if it had much data
 ANSWER_S = 1
@@ -89,18 +90,6 @@ def manifest(place: Place, folder: pathlib.Path) -> str:
     return json.dumps({"apiVersion": "v1", "kind": "List", "items": [service, workload]})
 
 
-@contextlib.contextmanager
-def outage(place: Place) -> Iterator[None]:
-    releasers = [place.processes(pod, "leasehold-release")[0] for pod in place.names()]  # they outlive a restart of the application's container
-
-    def route(how: str) -> None:
-        for process in releasers:
-            command("nsenter", "-t", process, "-n", place.node.tools / "bin/busybox", "ip", "route", how, "blackhole", f"{API}/32")
-    route("add")
-    yield
-    route("del")
-
-
 class User:
     """Has a plain Redis, and types the commands of the guide."""
 
@@ -136,8 +125,13 @@ class User:
         await_only_ready_pods(self.place, REPLICAS)
 
     def suffer_an_outage(self) -> None:
-        with outage(self.place):
-            time.sleep(OUTAGE_S)
+        """It lasts until Leasehold has stopped Redis."""
+        await_heirs(self.place, NAME, REPLICAS)
+        ends = self.log().count(ENDS)
+        with self.place.outage():
+            time.sleep(OUTLIVES_S)
+            ensure(self.log().count(ENDS) == ends, f"Redis has not outlived the outage:\n{self.log()}")
+            wait_for(lambda: self.log().count(ENDS) > ends, "Redis to end", PATIENCE_S, 0.5)
 
     def log(self) -> str:
         return (self.folder / "log").read_text()

@@ -2,6 +2,7 @@
 
 All Pods of a node have the same API server. So a story that needs a fault of the server, or a quiet cluster, is a generator, which pauses until the others are ready.
 """
+import concurrent.futures
 import traceback
 from collections.abc import Callable, Iterator
 
@@ -31,3 +32,8 @@ class Played:
             self.failure = f"{traceback.format_exc()}\n{place.describe()}"
             print(f"FAIL {self.name}: {error}", flush=True)
         place.clear()
+
+
+def go_on_together(stories: list[Played]) -> None:
+    with concurrent.futures.ThreadPoolExecutor(max(len(stories), 1)) as pool:
+        list(pool.map(Played.go_on, stories))

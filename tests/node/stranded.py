@@ -3,11 +3,13 @@ import time
 
 from application import NAME, Application, is_ready
 from applied import roll_out
-from place import PATIENCE_S, Place, ensure
+from place import PATIENCE_S, Place, ensure, now
 from support.process import wait_for
 
 RIGHTS = f"{NAME}-leasehold"  # the account, the Role and its binding
 REPLICAS = 2
+OUTLIVES_S = 120  # by default, also a server that refuses
+STOPPED_S = 3  # longer than a pause of a busy node
 UNREADY_AFTER_S = 20  # a lease, and the kubelet's three probes
 
 
@@ -15,10 +17,14 @@ def unready(place: Place) -> set[str]:
     return {pod["metadata"]["name"] for pod in place.pods() if not is_ready(pod)}
 
 
+def await_stop(place: Place) -> None:
+    wait_for(lambda: not place.work(now() - STOPPED_S), "the worker to stop", OUTLIVES_S + PATIENCE_S, 0.5)
+
+
 def replace_account(place: Place) -> None:
     """The tokens of the running Pods are void until the kubelet renews them, after 48 minutes."""
     place.kubectl("replace", "--force", "-f", "-", stdin=place.kubectl("create", "serviceaccount", RIGHTS, "--dry-run=client", "-o", "json"))
-    wait_for(lambda: not place.workers(), "the worker to stop", PATIENCE_S, 0.5)
+    await_stop(place)
 
 
 def await_stranded(app: Application, leader: str) -> None:
@@ -48,6 +54,7 @@ def stranded_deployment(place: Place) -> None:
     await_allowed_evictions(place, 1)
 
     place.kubectl("delete", "rolebinding", RIGHTS)
+    await_stop(place)
     await_stranded(app, leader)
     await_allowed_evictions(place, 0)
     place.kubectl("create", "rolebinding", RIGHTS, f"--role={RIGHTS}", f"--serviceaccount={place.name}:{RIGHTS}")
@@ -62,7 +69,7 @@ def stranded_deployment(place: Place) -> None:
 def stranded_stateful_set(place: Place) -> None:
     """All Pods stay ready, since the restart would never begin otherwise."""
     app = Application(place)
-    roll_out(app, "StatefulSet", "1", REPLICAS)
+    roll_out(app, "StatefulSet", "1", REPLICAS, "--outlive=0s")
     replace_account(place)
     time.sleep(UNREADY_AFTER_S)
     ensure(not unready(place) and not place.workers(), f"unready: {unready(place)}; working: {place.workers()}")

@@ -2,16 +2,19 @@
 import json
 import pathlib
 import subprocess
+import time
 
 import last_release
 from application import NAME, Application, Release
 from applied import LABELS, SERVICE
 from images import STATIC, WEB_APP_VERSIONS
+from outlive import await_heirs
 from place import PATIENCE_S, Object, Place, ensure, now
 from support.process import wait_for
 from support.version import VERSION
 
 REPLICAS = 2
+OUTAGE_S = 20  # the last release stops its worker after 10 s
 OPTIONS = f"--replicas={REPLICAS}", "--healthy-after=1s"
 
 
@@ -78,8 +81,19 @@ def roll_out(app: Application, stage: str, text: str, version: str) -> None:
     print(f"     {place.name}, {stage}: {len(app.startups(since))} started, {place.gap(since):.1f} s without a worker", flush=True)
 
 
+def outlives(app: Application) -> bool:
+    """Plays an outage for the Pods of this application. Returns whether its worker has gone on."""
+    place, worker = app.place, app.workers()[-1]
+    with place.outage():
+        time.sleep(OUTAGE_S)
+        has_gone_on = app.workers()[-1].first == worker.first and bool(place.work(now() - OUTAGE_S / 4))
+    app.settled(REPLICAS)
+    app.ensure_never_two()
+    return has_gone_on
+
+
 def upgrade_and_back(place: Place) -> None:
-    """By second passes, which need no --accept for a workload that has standbys."""
+    """By second passes, which need no --accept for a workload that has standbys. New output and the new image bring the default of --outlive."""
     app, new, old = Application(place), place.node.leasehold, last_release.LEASEHOLD
     old_image, old_version = last_release.import_images(place.node), last_release.version_of(old)
     first = output_of(old, original(place), f"--image={old_image}", "--accept=host-path")
@@ -91,7 +105,11 @@ def upgrade_and_back(place: Place) -> None:
     app.kill_leader()  # the old releaser must work with the new output, too
 
     roll_out(app, "the new image", output_of(new, kept_image, f"--image={STATIC}"), VERSION)
+    await_heirs(place, NAME, REPLICAS)
+    ensure(outlives(app), f"an outage has stopped the worker: {app.workers()}")
+
     roll_out(app, "back", first, old_version)
+    ensure(not outlives(app), "the worker of the last release outlives an outage, so the outage proves nothing")
 
 
 def upgrade_with_helm(place: Place) -> None:
@@ -110,9 +128,12 @@ def upgrade_with_helm(place: Place) -> None:
     upgrade(place.node.leasehold, f"--image={STATIC}", *live(place))
     await_release(place, lease)
     await_version(release, VERSION)
+    await_heirs(place, NAME, REPLICAS)
     ensure(strategy(place) == before, f"{before} has become {strategy(place)}")
 
+    lease = place.lease(NAME)
     release.helm("rollback", NAME)
+    await_release(place, lease)
     await_version(release, old_version)
     release.ensure_never_two()
 

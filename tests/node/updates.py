@@ -80,11 +80,11 @@ def same_worker(app: Application) -> Iterator[None]:
 
 
 def await_renewals(place: Place) -> None:
-    """For a whole lease. The server goes on accepting a void token for 10 s."""
+    """For a whole short lease. The server goes on accepting a void token for 10 s."""
     def renewed_at() -> float:
         return datetime.datetime.fromisoformat(place.lease(NAME)["spec"]["renewTime"]).timestamp()
 
-    end = renewed_at() + place.lease(NAME)["spec"]["leaseDurationSeconds"]
+    end = renewed_at() + place.short_lease_s(NAME)
     wait_for(lambda: renewed_at() > end, "the leader to renew its lease", PATIENCE_S, 0.5)
 
 
