@@ -22,6 +22,7 @@ from support.process import signal_all, tree_of, wait_for
 from support.server import DevServer
 
 RULES = REPOSITORY / "deploy" / "prometheus-rules.yml"
+LEASES = "/apis/coordination.k8s.io/v1/namespaces/default/leases"
 RECORD_S, SCRAPE_S = 10, 2.5
 STEPS, STEP_S = 24, 30
 PATIENCE_S = 180
@@ -35,11 +36,13 @@ class Group(contextlib.ExitStack):
     def __init__(self, folder):
         super().__init__()
         self.folder, self.candidates = folder, []
+        self.is_injected = False
         self.environment = clean_environment(HOME=str(folder), KUBECONFIG=str(folder / "kubeconfig"))
         self.server = self.enter_context(DevServer(LEASEHOLD, "--enable-faults", kubeconfig=folder / "kubeconfig"))
 
     def spawn(self, name, *words):
-        candidate = Candidate(name, self.folder, (LEASEHOLD, *words), env=self.environment)
+        uid = {"LEASEHOLD_UID_OF_POD": f"uid-of-{name}"} if self.is_injected else {}
+        candidate = Candidate(name, self.folder, (LEASEHOLD, *words), env=self.environment | uid)
         self.callback(candidate.close)
         return candidate
 
@@ -49,12 +52,20 @@ class Group(contextlib.ExitStack):
             self.candidates.append(self.spawn(name, *command, "--identity", name, "--user-agent", name, "--http", "127.0.0.1:0", *flags, *worker))
         return self.candidates[-1]
 
-    def outlive(self, duration):
+    def key_file(self, duration):
         key = self.folder / "key"
         key.write_text("sixteen and more characters")
-        lease = {"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": {"name": "g", "labels": {"app": "g"}}}
-        self.server.request("POST", "/apis/coordination.k8s.io/v1/namespaces/default/leases", lease)
         return "--outlive", duration, "--outlive-key-file", key, "--outlive-address", "127.0.0.1:0"
+
+    def outlive(self, duration):
+        lease = {"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": {"name": "g", "labels": {"app": "g"}}}
+        self.server.request("POST", LEASES, lease)
+        return self.key_file(duration)
+
+    def injected(self):
+        """Its candidates get the default of --outlive."""
+        self.is_injected = True
+        return "--outlive-address", "127.0.0.1:0"
 
     def fast(self):
         return *SHORT, *self.outlive("1m")
@@ -119,6 +130,26 @@ def slow_server(group, *flags, ms):
     return leader
 
 
+def lead_injected(group, *flags, standbys):
+    """Waits for the heirs."""
+    leader = lead(group, *group.injected(), *flags, standbys=standbys)
+    wait_for(lambda: group.server.request("GET", f"{LEASES}/g")["spec"]["leaseDurationSeconds"] > 120, "the long lease", every_s=0.5)
+    return leader
+
+
+def block_udp(group):
+    """The standby signs with another key, so the leader drops its messages."""
+    leader = lead_injected(group, standbys=0)
+    group.start(*group.key_file("2m"))
+    leader.says("allow UDP")
+
+
+def vanish(group):
+    """The only Pod was its own heir. Its long lease lasts until the test has ended."""
+    lead_injected(group, "--outlive", "1h", standbys=0).crash()
+    group.start(*group.injected()).says("waiting for the long lease")
+
+
 def two_leaders(group):
     return [lead(group, "-n", namespace, standbys=0) for namespace in ("default", "kube-system")]
 
@@ -132,6 +163,10 @@ STORIES = {
     "warm": (lambda g: g.start("--warm", count=2, worker=("--", "sh", "-c", '"$0" wait-turn && exec sleep 1000', LEASEHOLD)), ""),
     "configmap": (lambda g: lead(g, "--lock", "configmap"), ""),
     "outlive": (lambda g: g.start(*g.outlive("1h"), count=4), "OnOneMachine"),
+    "injected": (lambda g: lead_injected(g, standbys=3), ""),
+    "injected_alone": (lambda g: lead_injected(g, standbys=0), ""),
+    "injected_without_udp": (block_udp, ""),
+    "outlive_without_key_file": (lambda g: lead(g, "--outlive", "1h", "--outlive-address", "127.0.0.1:0", standbys=2), "OnOneMachine"),
     "fast_failover": (lambda g: g.start(*g.fast(), count=3), "OnOneMachine"),
     "distant_server": (lambda g: slow_server(g, *g.fast(), ms=300), "OnOneMachine"),
     "sidecar": (lambda g: g.start(count=2, command=("sidecar", "g"), worker=()), ""),
@@ -154,6 +189,7 @@ STORIES = {
     "throttled_short_lease": (lambda g: g.throttle(lead(g, *SHORT, "--stop-timeout", "1s", standbys=0), 2), "LittleSlack"),
     "throttled_fast_failover": (lambda g: g.throttle(slow_server(g, *g.fast(), ms=100), 2), "LittleSlack OnOneMachine"),
     "slow_server": (lambda g: slow_server(g, *g.fast(), ms=1000), "LittleSlack OnOneMachine"),
+    "vanished": (vanish, "WaitsForLongLease NobodyLeads"),
     "two_leaders": (two_leaders, "TwoLeaders"),
 }
 

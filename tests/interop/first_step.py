@@ -165,7 +165,7 @@ def check_later_removals(app, apply):
     def has(pod):
         return ["leasehold-release" in str(pod["initContainers"]), "leasehold-key" in str(pod["volumes"]), "leasehold-key" in str(pod["containers"])]
 
-    apply("--outlive=1h")
+    apply("--outlive=1h", "--outlive-key-file=/.leasehold/outlive/key")
     app.pod(lambda pod: all(has(pod)))
     apply("--outlive=0s", "--no-sidecar", "--stop-signal=TERM")
     app.pod(lambda pod: not any(has(pod)))

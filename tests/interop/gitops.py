@@ -358,10 +358,18 @@ def test_one_replica_is_the_way_back_of_the_guide(server, tmp_path):
     assert app.deployment()["spec"]["template"]["spec"]["containers"][0]["image"] == "web:1.0"
 
 
-def test_outlive_prints_the_commands_of_its_page(server, tmp_path):
+def test_outlive_needs_only_the_command_of_its_page(server, tmp_path):
+    app, shell, _ = after_first_step(server, tmp_path)
+    printed = shell.run(fences("docs/outlive.md", "In a cluster")[0].partition("&&")[0])
+    pod = app.deployment()["spec"]["template"]["spec"]
+    assert "--outlive=15m" in pod["containers"][0]["command"]
+    assert "kubectl create" not in printed and not any("secret" in volume for volume in pod["volumes"])
+
+
+def test_a_key_file_prints_the_commands_of_its_page(server, tmp_path):
     _, shell, _ = after_first_step(server, tmp_path)
-    printed = shell.run(*fences("docs/outlive.md", "In a cluster"))
-    assert_shown("docs/outlive.md", "commands", printed.replace("web", "reports"))
+    printed = shell.run(*fences("docs/reference/outlive.md", "A key file"))
+    assert_shown("docs/reference/outlive.md", "commands", printed.replace("web", "reports"))
 
 
 def test_the_key_of_outlive_is_changed(server, tmp_path):

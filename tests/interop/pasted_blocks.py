@@ -239,7 +239,7 @@ def test_uninstall(kubelet: Kubelet, tool: str, shell: str) -> None:
 
 def test_the_protection_of_the_lease_stops_without_the_secret(kubelet: Kubelet) -> None:
     reader = Reader(kubelet, "zsh")
-    block = reader.block("outlive.md", "resource-policy=keep")
+    block = reader.block("reference/outlive.md", "resource-policy=keep")
     lease = {"metadata": {"name": "reports", "labels": {"applyset.kubernetes.io/part-of": "reports"}}}
     reader.server.request("POST", f"/apis/coordination.k8s.io/v1/namespaces/{reader.namespace}/leases", lease)
     done = reader.paste(block)

@@ -170,7 +170,7 @@ tests:
     - exp_labels: {severity: warning, name: g}
       exp_annotations:
         summary: An outage of the API server would stop the work of g
-        description: "No other candidate promises the leader to wait: do at least two more run with --outlive and the same key, and do NetworkPolicies allow UDP between them?"
+        description: "No other candidate promises the leader to wait: do NetworkPolicies allow UDP between them? With a key file, do at least two more run with --outlive and the same key?"
 
 - name: a drain leaves leader and heirs on one machine until an heir is moved; the rollout of another group does so for four minutes
   interval: 15s
@@ -260,3 +260,18 @@ tests:
       exp_annotations:
         summary: Candidates of g wait for the long lease until 1970-01-01 01:00:00 +0000 UTC
         description: "The last leader may work without the API server. If you are sure that it is dead, run `leasehold release g`."
+
+- name: without a key file, the wait for the long lease has no command
+  interval: 15s
+  input_series:
+  - {series: 'leasehold_long_wait_end_time_seconds{namespace="a", name="g", pod="1"}', values: "168x10 0x10"}
+  - {series: 'leasehold_long_wait_end_time_seconds{namespace="a", name="g", pod="2"}', values: "169x10 0x10"}
+  alert_rule_test:
+  - alertname: LeaseholdWaitsForLongLease
+    eval_time: 1m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: a, name: g}
+      exp_annotations:
+        summary: Candidates of a/g wait for the long lease until 1970-01-01 00:02:48 +0000 UTC
+        description: "The last leader may work without the API server. Let the lease expire: deleting or releasing it could start a second worker."
+  - {alertname: LeaseholdWaitsForLongLease, eval_time: 3m}
