@@ -19,10 +19,13 @@ from support.process import alone, kill_at_one_blow, wait_for
 from support.server import free_port
 from world import Version, World, versions, world
 
-# No lease expires here, so only the sidecar can end the term of a killed leader.
-ALWAYS = ("--replicas=3", "--lease-duration=10m", "--renew-interval=1s", "--healthy-after=200ms")
-CASES = (("Deployment",), ("Deployment", "--outlive=1h"), ("Deployment", "--lock=configmap", "--kubernetes-events"),
-         ("StatefulSet", "--slots=1", "--accept=stateful-set"), ("Deployment", "--label-pod="))
+ALWAYS = ("--replicas=3", "--renew-interval=1s", "--healthy-after=200ms")
+# This lease never expires here, so only the sidecar can end the term of a killed leader. It switches the default of --outlive off.
+LEASE = "--lease-duration=10m"
+KEY_FILE = "--outlive-key-file=/.leasehold/outlive/key"
+CASES = (("Deployment",), ("Deployment", "--outlive=0s"), ("Deployment", LEASE), ("Deployment", LEASE, "--outlive=1h", KEY_FILE),
+         ("Deployment", LEASE, "--lock=configmap", "--kubernetes-events"), ("StatefulSet", LEASE, "--slots=1", "--accept=stateful-set"),
+         ("Deployment", LEASE, "--label-pod="))
 RESOURCES = ("leases", "configmaps", "pods", "events")
 VERBS = ("get", "list", "watch", "create", "update", "patch")
 
@@ -87,7 +90,7 @@ class Pod:
         """Each Pod has a revision of its own."""
         if "valueFrom" not in variable:
             return str(variable["value"])
-        return {"metadata.name": self.name, "metadata.namespace": "default", "status.podIP": "127.0.0.1",
+        return {"metadata.name": self.name, "metadata.namespace": "default", "metadata.uid": f"uid-of-{self.name}", "status.podIP": "127.0.0.1",
                 "metadata.labels['pod-template-hash']": self.name,
                 "metadata.labels['controller-revision-hash']": self.name}[variable["valueFrom"]["fieldRef"]["fieldPath"]]
 
@@ -104,6 +107,9 @@ class Pod:
 
     def passes(self, probe: str) -> bool:
         return get(f"http://127.0.0.1:{self.port}{self.container[probe]['httpGet']['path']}")[0] == 200
+
+    def outlives(self) -> bool:
+        return "leasehold_outlive_seconds" in get(f"http://127.0.0.1:{self.port}/metrics")[2]
 
     def serves(self, service: Any) -> None:
         def is_selected() -> bool:
@@ -130,14 +136,17 @@ def play(new: Version, tool: Version, image: Version, converts_again: bool, kind
         again = inject(w, new.leasehold, text)[1] if converts_again else objects
         assert again.keys() == objects.keys(), f"a second pass of today's inject makes {list(again)} of {list(objects)}"
         assert again["Role/app-leasehold"]["rules"] == objects["Role/app-leasehold"]["rules"], "a second pass changes the permissions"
-        if "--outlive=1h" in options:  # on an empty Lease, the first worker would wait for a lease duration
+        if KEY_FILE in options:  # on an empty Lease, the first worker would wait for a lease duration
             assert w.run(tool.leasehold, "run", "app", "--", "true").returncode == 0
         enforce(w, objects["Role/app-leasehold"])
 
+        is_off = LEASE in options or ("--outlive=0s" in options and tool == new)  # the old tool leaves that option out of its output
         pods = []
-        for name, version, applied in (("before", tool, objects), ("after", image, again)):
+        for name, version, applied, writer in (("before", tool, objects, tool), ("after", image, again, new if converts_again else tool)):
             pods.append(Pod(w, pod_of(applied[f"{kind}/app"]), name, version))
             pods[-1].serves(applied["Service/app"])
+            has_default = not is_off and version == writer == new
+            assert pods[-1].outlives() == (has_default or KEY_FILE in options), f"the Pod {name} the rollout has the wrong --outlive"
         kill_at_one_blow(pods[1].run.pid)
         wait_for(pods[0].has_worked_twice, "the first Pod to work again")
         pods[0].serves(objects["Service/app"])
@@ -158,6 +167,14 @@ def play_check(new: Version, tool: Version, image: Version) -> None:
             assert found == status, f"the check of {program} ends with status {found}"
 
 
+def play_refusal(new: Version, old: Version) -> None:
+    """An intended break: the old image needs a key file for a chosen --outlive. It says so, and starts no worker."""
+    with world(new) as w:
+        objects = inject(w, new.leasehold, application(w, "Deployment", "true"), *ALWAYS, "--outlive=1h")[1]
+        assert Pod(w, pod_of(objects["Deployment/app"]), "refused", old).run.wait(60) != 0, "the worker has run"
+        assert "needs outlive-key-file" in w.last_words(), "the message does not name the key file"
+
+
 def main() -> int:
     old, new = versions(*sys.argv[1:3])
     if not alone():
@@ -170,6 +187,7 @@ def main() -> int:
         plays |= {f"{' '.join(case)}, after a second pass": pool.submit(play, new, old, new, True, *case) for case in CASES}
         plays |= {f"the check, written by {tool.name}, with the image of {image.name}": pool.submit(play_check, new, tool, image)
                   for tool, image in ((old, new), (new, old))}
+        plays["--outlive without a key file, with the image of old"] = pool.submit(play_refusal, new, old)
     failures = [f"{name}: {future.exception()}" for name, future in plays.items() if future.exception()]
     for failure in failures:
         print(f"manifests: {failure}")
