@@ -167,7 +167,8 @@ class Scene:
         facts = Overlap(seconds, after_edit_s=old[0][1] - self.edited, lease_s=self.record["spec"]["leaseDurationSeconds"],
                         short_lease_s=short_lease_s, has_shorter_lease=short_lease_s > LONGEST_LEASE_S, leader_hears=leader not in self.deaf,
                         heir_reaches_server=bool(self.heirs() & self.silent), could_see_leader=leader in holders[:acquired],
-                        found=state(versions[acquired - 1]), outlives=bool(self.world.outlive), has_waited=new[0][0] - self.pod_began >= LONGEST_LEASE_S,
+                        found=state(versions[acquired - 1]), has_key_file="--outlive-key-file" in self.world.outlive,
+                        has_waited=new[0][0] - self.pod_began >= LONGEST_LEASE_S,
                         heirs_are_cut_off=bool(self.heirs()) and {leader, *self.heirs()} <= self.deaf)
         if limit := limit_of(facts):
             self.world.excused.append((limit, seconds))

@@ -20,7 +20,7 @@ class Overlap(NamedTuple):
     leader_hears: bool  # its watch works
     could_see_leader: bool  # the lock had a record of the leader's term at some time in the life of the candidate
     found: str  # what the candidate has replaced: missing, empty, released or held
-    outlives: bool  # it has --outlive
+    has_key_file: bool  # for --outlive
     has_waited: bool  # for its short lease
     has_shorter_lease: bool  # a slow server has made the short lease of the leader longer than that
     heirs_are_cut_off: bool  # the leader has heirs, and neither they nor the leader heard from the API server
@@ -48,9 +48,9 @@ def limit_of(overlap: Overlap) -> str | None:
     """None: nothing excuses it."""
     if overlap.could_see_leader or overlap.found == "held" or is_too_long(overlap):
         return None
-    if not overlap.outlives or overlap.found == "released":
+    if not overlap.has_key_file or overlap.found == "released":
         return None if outlasts_promises(overlap) else NEWCOMER
-    # With --outlive no candidate creates the lock. While it waits on an empty one, an heir that sees this ends the work of the leader.
+    # With a key file no candidate creates the lock. While it waits on an empty one, an heir that sees this ends the work of the leader.
     is_careful = overlap.found == "empty" and overlap.has_waited
     if is_careful and overlap.has_shorter_lease and overlap.after_edit_s <= overlap.short_lease_s:
         return LONGER_LEASE

@@ -144,6 +144,7 @@ def parse():
     parser.add_argument("--source", default=torture.kinds.REPOSITORY, help="folder of the Python package and the Go module")
     parser.add_argument("--lock", choices=("lease", "configmap"), default="lease")
     parser.add_argument("--outlive", type=int, default=0, help="seconds: all candidates have this option, and the API server is away for so long and longer")
+    parser.add_argument("--key-file", choices=("yes", "no"), help="for --outlive; by default, an even seed has one")
     parser.add_argument("--server", choices=("dev", "real"), default="dev")
     parser.add_argument("--keep", help="folder for logs, events and stamps, kept")
     options = parser.parse_args()
@@ -162,6 +163,8 @@ def parse():
         parser.error("--outlive needs a Lease as lock")
     if options.seed is None:
         options.seed = random.SystemRandom().randrange(1 << 32)
+    if options.key_file is None:
+        options.key_file = "no" if options.seed % 2 else "yes"
     return options
 
 
@@ -176,8 +179,8 @@ def main():
         try:
             torture.resources.prepare(world, options.only)
             session = Torture(options, world)
-            print(f"Four candidates, {options.lock} lock, lease {world.lease_s:.0f} s, {f'--outlive {options.outlive}s, ' if options.outlive else ''}{options.server} server, "
-                  f"--seed {options.seed}\n", flush=True)
+            outlive = f"--outlive {options.outlive}s, --key-file {options.key_file}, " if options.outlive else ""
+            print(f"Four candidates, {options.lock} lock, lease {world.lease_s:.0f} s, {outlive}{options.server} server, --seed {options.seed}\n", flush=True)
             session.run()
             session.table()
             for log in sorted(folder.glob("*.log")) if session.failures else ():

@@ -175,10 +175,13 @@ class World:
             self.prepare_outlive()
 
     def prepare_outlive(self):
-        """With this option nobody creates the lock, and all candidates share a key."""
+        """With a key file nobody creates the lock."""
+        self.outlive = ("--outlive", f"{self.options.outlive}s")
+        if self.options.key_file == "no":
+            return
         key = self.folder / "key"
         key.write_text(self.token)
-        self.outlive = ("--outlive", f"{self.options.outlive}s", "--outlive-key-file", key)
+        self.outlive += ("--outlive-key-file", key)
         self.server.create_lease({"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": {"name": GROUP}, "spec": {}})
 
     # ---- candidates ----
