@@ -29,6 +29,7 @@ STOPS = "an outage of the API server stops"
 WAITS = "for the long lease until"
 PATIENCE = "let the lease expire"
 ENDS_THE_WAIT = re.compile(r"holder-is-dead|kubectl delete|leasehold release")
+WAITS_WITHOUT_COMMAND = re.compile(r'(?m)^leasehold_long_wait_end_time_seconds\{name="app"\} [1-9]')
 DEFAULT_DENY = {"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "default-deny"},
                 "spec": {"podSelector": {}, "policyTypes": ["Ingress"]}}
 
@@ -228,8 +229,7 @@ def default_reinstall(place: Place) -> None:
     pod = min(place.names())
     for text in reports(place, pod):
         ensure(WAITS in text and PATIENCE in text and not ENDS_THE_WAIT.search(text), text)
-    metrics = place.metrics(pod)
-    ensure(re.search(r'(?m)^leasehold_long_wait_end_time_seconds\{name="app"\} [1-9]', metrics), metrics)
+    wait_for(lambda: WAITS_WITHOUT_COMMAND.search(place.metrics(pod)), "the metric, which follows when no heir has taken over", PATIENCE_S, 1)
 
     time.sleep(max(0.0, named - time.time()))
     began = release.await_startup(since).first
