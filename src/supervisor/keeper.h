@@ -1,5 +1,5 @@
 /* The state of the keeper, shared by its files: keeper.c detects events, keeper_orders.c carries out the orders that keeper_states.c
- * gives, keeper_starting.c decides whether a signal is withheld, and keeper_background.c how long a job's background processes finish.
+ * gives, keeper_starting.c decides whether a signal is withheld, and keeper_background.c follows a job's background processes.
  *
  * Other files use only keeper_main() of shared.h. */
 #ifndef LEASEHOLD_SUPERVISOR_KEEPER_H
@@ -29,17 +29,6 @@
 
 /* How long after the end of --pause-limit the kernel's timer kills a keeper that has not killed the work. Frozen work does no harm. */
 #define KEEPER_PAUSE_LEAD_NS (5 * NS_PER_S)
-
-/* So long before the kill, at most, a process gets its signal although the program above it still lives (waiting.h). */
-#define KEEPER_CHILDREN_LEAD_NS (4 * NS_PER_S)
-
-/* So long after the end of all other processes, a filter gets its signal. If CMD has ended by itself, the failover waits for that.
- * After a stopped job has exited, its filters wait as long as children do. */
-#define KEEPER_FILTER_NS (4 * NS_PER_S)
-#define KEEPER_FILTER_AFTER_CRASH_NS (100 * NS_PER_MS)
-
-/* The longest time to finish that --once-every gives a job's background processes. */
-#define KEEPER_BACKGROUND_MAX_NS (600 * NS_PER_S)
 
 /* A candidate that has not led after this time counts as a standby even if it has seen no leader, as in an outage. */
 #define KEEPER_FIRST_START_NS (10 * NS_PER_S)
@@ -83,16 +72,11 @@ struct keeper_term {
     bool lost;                     /* the work ends because the lease was lost */
     bool is_cut_off;               /* a job was stopped before its end, so its status 0 is no success */
     enum supervisor_reason reason; /* from the elector's newest STOP or MUST_KILL */
-    int64_t hook_until;            /* in state HOOKING: when CMD gets the stop signal at the latest */
-    int64_t grace_ns;              /* of a planned stop: the drain timeout, or the time of a probe that has failed */
-    int64_t drain_at;              /* after an outage has stopped the work: a renewal moves grace_at to this time; 0: none has */
-    bool withholds_signal;         /* the stop signal is due, but would only kill a CMD that is starting */
-    int64_t signalled_at;          /* when CMD got the stop signal; 0: not yet */
-    int64_t ended_at;              /* when CMD has ended, if it has left processes behind */
-    int64_t finishes_until;        /* with leftovers.job_finishes: when the job's background processes get the stop signal */
-    bool is_hurried;               /* a reason to stop has come before that time */
-    int64_t input_ended_at;        /* since when only filters are left; 0: not yet */
-    int wait_status;               /* of CMD, as from waitpid(2) */
+    struct stop_facts stop;
+    bool withholds_signal; /* the stop signal is due, but would only kill a CMD that is starting */
+    int64_t signalled_at;  /* when CMD got the stop signal; 0: not yet */
+    bool is_hurried;       /* a reason to stop has come while a job's background processes finish */
+    int wait_status;       /* of CMD, as from waitpid(2) */
     enum supervisor_outcome outcome;
 };
 
@@ -139,7 +123,7 @@ struct keeper {
 
     /* The means to end the current child and its descendants in time. */
     int64_t kill_at;
-    int64_t grace_at; /* end of the time to stop, to clean up or to release; INT64_MAX: none */
+    int64_t grace_at; /* end of the time to pause, to clean up or to release; INT64_MAX: none */
     struct leftovers leftovers;
     struct sweep sweep;
     int64_t sweep_at;     /* next sweep; INT64_MAX: none */
@@ -199,16 +183,13 @@ bool keeper_signal_cuts_start(const struct keeper *k, int signal, int64_t now);
 /* Sends the stop signal that was withheld, and begins another grace period. */
 void keeper_end_withholding(struct keeper *k, int64_t now);
 
-/* While a job's background processes finish, sets finishes_until and the grace period after it. Neither moves later. */
-void keeper_background_on_event(struct keeper *k, enum keeper_event event, int64_t now);
+/* Call this after each step that has added a cause to the stop. */
+void keeper_background_on_cause(struct keeper *k, enum stop_cause cause);
 
-/* Call this when a renewal has prolonged the grace period after an outage. Moves finishes_until with it. */
-void keeper_background_on_renewal(struct keeper *k);
-
-/* Shortens that time if only daemons are left. No event shows that a process has become one, so call this in each turn of the loop. */
+/* Notes when only daemons are left of a job. No event shows that a process has become one, so call this in each turn of the loop. */
 void keeper_background_look(struct keeper *k);
 
-/* Call this at finishes_until, before the stop signal is sent. */
+/* Call this at the end of the time to finish, before the stop signal is sent. */
 void keeper_background_log_cut(struct keeper *k, int64_t now);
 
 /* These note and log the early cut of a job's filter. Call them after each round of signals for the leftovers, before the work is killed,
@@ -227,7 +208,10 @@ void keeper_report_leftovers(struct keeper *k, bool has_reached);
 /* Finds out whether the work can still be signalled, and reports it if not. */
 void keeper_check_reach(struct keeper *k);
 
-/* Sets the end of the grace period to `now` + `duration`, unless an earlier end is already set. */
-void keeper_give_grace(struct keeper *k, int64_t now, int64_t duration);
+/* Returns the times of the present stop. They count while keeper_states_is_stopping(). */
+static inline struct stop_times keeper_stop_times(const struct keeper *k)
+{
+    return stop_times_of(k->options, &k->term.stop, k->kill_at);
+}
 
 #endif

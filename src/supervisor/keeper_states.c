@@ -32,8 +32,6 @@ enum {
     SIGNAL_CMD = KEEPER_SIGNAL_CMD,
     SIGNAL_REST = KEEPER_SIGNAL_REST,
     SWEEP = KEEPER_SWEEP,
-    GRACE_STOP = KEEPER_GRACE_STOP,
-    GRACE_DRAIN = KEEPER_GRACE_DRAIN,
     GRACE_RELEASE = KEEPER_GRACE_RELEASE,
     REFUSE = KEEPER_REFUSE,
     SEND_STARTED = KEEPER_SEND_STARTED,
@@ -46,7 +44,6 @@ enum {
     GRACE_PAUSE = KEEPER_GRACE_PAUSE,
     CLEAN_UP = KEEPER_CLEAN_UP,
     RUN_HOOK = KEEPER_RUN_HOOK,
-    GRACE_LEAST = KEEPER_GRACE_LEAST,
 };
 enum {
     ENDED = SUPERVISOR_ENDED,
@@ -90,7 +87,7 @@ static const struct rule rules[] = {
     ON(EXEC_ERROR,     STARTING | LOSING | DRAINING,         KILLING_LAST,  SWEEP,                                  FAILED,  OF_ERROR),
 
     /* Work that ends by itself ends the run. */
-    ON(CMD_EXITED,     WORKING,                              DRAINING,      SEND_EXITED | SIGNAL_REST | GRACE_STOP, ENDED,   OF_CMD),
+    ON(CMD_EXITED,     WORKING,                              DRAINING,      SEND_EXITED | SIGNAL_REST,              ENDED,   OF_CMD),
     ON(CMD_EXITED,     PAUSED,                               KILLING_LAST,  SEND_EXITED | SWEEP,                    ENDED,   OF_CMD),
     ON(CMD_EXITED,     LOSING | DRAINING,                    SAME,          SIGNAL_REST,                            0,       0),
 
@@ -108,18 +105,16 @@ static const struct rule rules[] = {
     ON(CLEANUP_DUE,    DRAINING | KILLING_LAST,              CLEANING_LAST, CLEAN_UP,                               0,       0),
 
     /* Frozen work cannot act on a stop signal, so here and below it is killed instead. */
-    ON(REQUEST,        WORKING,                              LOSING,        SIGNAL_CMD | GRACE_DRAIN,               STOPPED, 0),
+    ON(REQUEST,        WORKING,                              LOSING,        SIGNAL_CMD,                             STOPPED, 0),
     ON(REQUEST,        PAUSED,                               KILLING,       SWEEP,                                  KILLED,  0),
 
-    ON(LOSS,           WORKING,                              LOSING,        SIGNAL_CMD | GRACE_STOP,                STOPPED, 0),
+    ON(LOSS,           WORKING,                              LOSING,        SIGNAL_CMD,                             STOPPED, 0),
     ON(LOSS,           PAUSED,                               KILLING,       SWEEP,                                  KILLED,  0),
-    ON(LOSS,           LOSING | DRAINING,                    SAME,          GRACE_STOP,                             0,       0),
 
     ON(MUST_KILL,      WORKING | PAUSED | LOSING,            KILLING,       SWEEP,                                  KILLED,  0),
     ON(MUST_KILL,      DRAINING,                             KILLING_LAST,  SWEEP,                                  KILLED,  0),
 
-    ON(TERM_OVER,      WORKING,                              LOSING,        SIGNAL_CMD | GRACE_STOP,                OVERDUE, 0),
-    ON(TERM_OVER,      LOSING | DRAINING,                    SAME,          GRACE_STOP,                             0,       0),
+    ON(TERM_OVER,      WORKING,                              LOSING,        SIGNAL_CMD,                             OVERDUE, 0),
 
     /* Only this event cuts a cleanup short. A lost lease or a signal does not, since the next worker may need a clean machine. */
     ON(GRACE_OVER,     PAUSED | LOSING,                      KILLING,       SWEEP,                                  KILLED,  0),
@@ -134,7 +129,7 @@ static const struct rule rules[] = {
     ON(KILL_AT,        DRAINING,                             KILLING_LAST,  SWEEP,                                  KILLED,  0),
 
     ON(ASKED,          WAITING,                              RELEASING,     SEND_ASKED | GRACE_RELEASE,             0,       STANDBY),
-    ON(ASKED,          WORKING,                              DRAINING,      SEND_ASKED | SIGNAL_CMD | GRACE_DRAIN,  STOPPED, OF_CMD),
+    ON(ASKED,          WORKING,                              DRAINING,      SEND_ASKED | SIGNAL_CMD,                STOPPED, OF_CMD),
     ON(ASKED,          PAUSED,                               KILLING_LAST,  SEND_ASKED | SWEEP,                     KILLED,  OF_CMD),
     ON(ASKED,          LOSING,                               DRAINING,      SEND_ASKED,                             0,       OF_CMD),
     ON(ASKED,          KILLING,                              KILLING_LAST,  SEND_ASKED,                             0,       OF_CMD),
@@ -151,16 +146,16 @@ static const struct rule rules[] = {
     ON(ASKED_AGAIN,    RELEASING,                            FINISHED,      0,                                      0,       OF_CMD),
 
     ON(ELECTOR_DONE,   WAITING | RELEASING,                  FINISHED,      0,                                      0,       OF_ELECTOR),
-    ON(ELECTOR_DONE,   WORKING,                              DRAINING,      SIGNAL_CMD | GRACE_STOP,                STOPPED, OF_ELECTOR),
+    ON(ELECTOR_DONE,   WORKING,                              DRAINING,      SIGNAL_CMD,                             STOPPED, OF_ELECTOR),
     ON(ELECTOR_DONE,   PAUSED,                               KILLING_LAST,  SWEEP,                                  KILLED,  OF_ELECTOR),
-    ON(ELECTOR_DONE,   LOSING | DRAINING,                    DRAINING,      GRACE_STOP,                             0,       OF_ELECTOR),
+    ON(ELECTOR_DONE,   LOSING | DRAINING,                    DRAINING,      0,                                      0,       OF_ELECTOR),
     ON(ELECTOR_DONE,   KILLING | KILLING_LAST,               KILLING_LAST,  0,                                      0,       OF_ELECTOR),
     ON(ELECTOR_DONE,   CLEANING | CLEANING_LAST,             CLEANING_LAST, 0,                                      0,       OF_ELECTOR),
 
     ON(ELECTOR_LOST,   WAITING | RELEASING,                  FINISHED,      0,                                      0,       AGAIN),
-    ON(ELECTOR_LOST,   WORKING,                              DRAINING,      SIGNAL_CMD | GRACE_STOP,                STOPPED, AGAIN),
+    ON(ELECTOR_LOST,   WORKING,                              DRAINING,      SIGNAL_CMD,                             STOPPED, AGAIN),
     ON(ELECTOR_LOST,   PAUSED,                               KILLING_LAST,  SWEEP,                                  KILLED,  AGAIN),
-    ON(ELECTOR_LOST,   LOSING | DRAINING,                    DRAINING,      GRACE_STOP,                             0,       AGAIN),
+    ON(ELECTOR_LOST,   LOSING | DRAINING,                    DRAINING,      0,                                      0,       AGAIN),
     ON(ELECTOR_LOST,   KILLING | KILLING_LAST,               KILLING_LAST,  0,                                      0,       AGAIN),
     ON(ELECTOR_LOST,   CLEANING | CLEANING_LAST,             CLEANING_LAST, 0,                                      0,       AGAIN),
 
@@ -169,30 +164,29 @@ static const struct rule rules[] = {
     ON(PARENT_LOST,    KILLING,                              KILLING_LAST,  0,                                      0,       OF_CMD),
     ON(PARENT_LOST,    CLEANING,                             CLEANING_LAST, 0,                                      0,       OF_CMD),
 
-    ON(PAUSE,          STARTING,                             LOSING,        SIGNAL_CMD | GRACE_STOP,                STOPPED, 0),
+    ON(PAUSE,          STARTING,                             LOSING,        SIGNAL_CMD,                             STOPPED, 0),
     ON(PAUSE,          RUNNING,                              PAUSED,        FREEZE,                                 0,       0),
     ON(PAUSE,          PAUSED,                               SAME,          SEND_PAUSED,                            0,       0),
-    ON(PAUSE,          LOSING | DRAINING,                    SAME,          GRACE_STOP,                             0,       0),
 
     ON(FROZEN,         PAUSED,                               SAME,          SEND_PAUSED | GRACE_PAUSE,              0,       0),
-    ON(NOT_FROZEN,     PAUSED,                               LOSING,        SIGNAL_CMD | GRACE_STOP,                STOPPED, 0),
+    ON(NOT_FROZEN,     PAUSED,                               LOSING,        SIGNAL_CMD,                             STOPPED, 0),
     ON(RESUME,         PAUSED,                               RUNNING,       THAW,                                   0,       0),
 
     /* The preStop hook shares the grace period with CMD. Each other reason to stop sends the stop signal without waiting for the hook. */
-    ON(HOOK_DUE,       RUNNING,                              HOOKING,       RUN_HOOK | GRACE_DRAIN,                 STOPPED, 0),
-    ON(HOOK_OVER,      HOOKING,                              LOSING,        SIGNAL_CMD | GRACE_LEAST,               0,       0),
-    ON(CMD_EXITED,     HOOKING,                              LOSING,        SIGNAL_REST | GRACE_LEAST,              0,       0),
+    ON(HOOK_DUE,       RUNNING,                              HOOKING,       RUN_HOOK,                               STOPPED, 0),
+    ON(HOOK_OVER,      HOOKING,                              LOSING,        SIGNAL_CMD,                             0,       0),
+    ON(CMD_EXITED,     HOOKING,                              LOSING,        SIGNAL_REST,                            0,       0),
     ON(CLEANUP_DUE,    HOOKING,                              CLEANING,      CLEAN_UP,                               0,       0),
-    ON(LOSS,           HOOKING,                              LOSING,        SIGNAL_CMD | GRACE_LEAST | GRACE_STOP,  0,       0),
-    ON(TERM_OVER,      HOOKING,                              LOSING,        SIGNAL_CMD | GRACE_LEAST | GRACE_STOP,  0,       0),
-    ON(PAUSE,          HOOKING,                              LOSING,        SIGNAL_CMD | GRACE_LEAST | GRACE_STOP,  0,       0),
+    ON(LOSS,           HOOKING,                              LOSING,        SIGNAL_CMD,                             0,       0),
+    ON(TERM_OVER,      HOOKING,                              LOSING,        SIGNAL_CMD,                             0,       0),
+    ON(PAUSE,          HOOKING,                              LOSING,        SIGNAL_CMD,                             0,       0),
     ON(MUST_KILL,      HOOKING,                              KILLING,       SWEEP,                                  KILLED,  0),
     ON(GRACE_OVER,     HOOKING,                              KILLING,       SWEEP,                                  KILLED,  0),
     ON(KILL_AT,        HOOKING,                              KILLING,       SWEEP,                                  KILLED,  0),
-    ON(ASKED,          HOOKING,                              DRAINING,      SEND_ASKED | SIGNAL_CMD | GRACE_LEAST,  0,       OF_CMD),
+    ON(ASKED,          HOOKING,                              DRAINING,      SEND_ASKED | SIGNAL_CMD,                0,       OF_CMD),
     ON(ASKED_AGAIN,    HOOKING,                              KILLING_LAST,  SEND_ASKED | SWEEP,                     KILLED,  OF_CMD),
-    ON(ELECTOR_DONE,   HOOKING,                              DRAINING,      SIGNAL_CMD | GRACE_LEAST | GRACE_STOP,  0,       OF_ELECTOR),
-    ON(ELECTOR_LOST,   HOOKING,                              DRAINING,      SIGNAL_CMD | GRACE_LEAST | GRACE_STOP,  0,       AGAIN),
+    ON(ELECTOR_DONE,   HOOKING,                              DRAINING,      SIGNAL_CMD,                             0,       OF_ELECTOR),
+    ON(ELECTOR_LOST,   HOOKING,                              DRAINING,      SIGNAL_CMD,                             0,       AGAIN),
     ON(PARENT_LOST,    HOOKING,                              KILLING_LAST,  SWEEP,                                  KILLED,  OF_CMD),
 };
 /* clang-format on */
@@ -225,6 +219,37 @@ struct keeper_cell keeper_cell(enum keeper_state state, enum keeper_event event)
     return cell;
 }
 
+static enum stop_cause cause_of(enum keeper_event event, enum supervisor_reason reason)
+{
+    bool has_failed = reason == SUPERVISOR_REASON_CHECK_FAILED || reason == SUPERVISOR_REASON_PROBE_FAILED;
+
+    switch (event) {
+    case KEEPER_ASKED:
+        return STOP_BY_TERM;
+    case KEEPER_REQUEST:
+    case KEEPER_HOOK_DUE:
+        return has_failed ? STOP_BY_FAILURE : STOP_BY_HANDOVER;
+    case KEEPER_LOSS:
+    case KEEPER_TERM_OVER:
+    case KEEPER_PAUSE:
+    case KEEPER_NOT_FROZEN:
+        return STOP_BY_OUTAGE;
+    case KEEPER_ELECTOR_DONE:
+    case KEEPER_ELECTOR_LOST:
+        return STOP_BY_ELECTOR_END;
+    case KEEPER_CMD_EXITED:
+        return STOP_BY_EXIT;
+    default:
+        return STOP_NO_CAUSE;
+    }
+}
+
+enum stop_cause keeper_states_cause(enum keeper_state state, enum keeper_event event, enum supervisor_reason reason)
+{
+    bool was_stopped = event == KEEPER_CMD_EXITED && keeper_states_is_stopping(state);
+    return keeper_states_is_stopping(keeper_cell(state, event).next) && !was_stopped ? cause_of(event, reason) : STOP_NO_CAUSE;
+}
+
 enum supervisor_outcome keeper_states_outcome(enum supervisor_outcome known, enum supervisor_outcome next)
 {
     if (known == SUPERVISOR_OUTCOME_NONE || (known == SUPERVISOR_STOPPED && next == SUPERVISOR_KILLED))
@@ -247,8 +272,12 @@ bool keeper_states_has_work(enum keeper_state state)
 
 bool keeper_states_has_deadline(enum keeper_state state)
 {
-    bool awaits_signal = state == KEEPER_STARTING || state == KEEPER_RUNNING || state == KEEPER_HOOKING;
-    return awaits_signal || state == KEEPER_LOSING || state == KEEPER_DRAINING;
+    return state == KEEPER_STARTING || state == KEEPER_RUNNING || keeper_states_is_stopping(state);
+}
+
+bool keeper_states_is_stopping(enum keeper_state state)
+{
+    return state == KEEPER_HOOKING || state == KEEPER_LOSING || state == KEEPER_DRAINING;
 }
 
 bool keeper_states_is_cleaning(enum keeper_state state)

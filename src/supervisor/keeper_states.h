@@ -1,12 +1,12 @@
 /* The decisions of the keeper as a table: for each state and event, the next state and the orders to carry out. Pure; the test checks every
- * cell. Not here: the system calls (keeper.c, keeper_orders.c), times and messages. */
+ * cell. Not here: the system calls (keeper.c, keeper_orders.c), times (stop_times.h) and messages. */
 #ifndef LEASEHOLD_SUPERVISOR_KEEPER_STATES_H
 #define LEASEHOLD_SUPERVISOR_KEEPER_STATES_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "supervisor/message.h"
+#include "supervisor/stop_times.h"
 
 enum keeper_state {
     KEEPER_WAITING = 0,   /* no work; the elector campaigns */
@@ -54,27 +54,23 @@ enum keeper_event {
     KEEPER_EVENTS
 };
 
-/* Orders are carried out in this order. */
 enum keeper_order {
     KEEPER_FORK = 1 << 0,          /* arm the kernel timer, start CMD */
     KEEPER_SIGNAL_CMD = 1 << 1,    /* send the stop signal to CMD, with --signal-group to its process group */
     KEEPER_SIGNAL_REST = 1 << 2,   /* ask the descendants that are left to stop, see leftovers.h */
     KEEPER_SWEEP = 1 << 3,         /* send SIGKILL to the whole tree, repeatedly until it is gone */
-    KEEPER_GRACE_STOP = 1 << 4,    /* the grace period is supervisor_stop_grace_ns(), unless it already ends earlier */
-    KEEPER_GRACE_DRAIN = 1 << 5,   /* the grace period is that of a planned stop, unless it already ends earlier */
-    KEEPER_GRACE_RELEASE = 1 << 6, /* the elector has release_timeout to release the lease */
-    KEEPER_REFUSE = 1 << 7,        /* answer START with NOT_STARTED_STALE */
-    KEEPER_SEND_STARTED = 1 << 8,
-    KEEPER_SEND_EXITED = 1 << 9,
-    KEEPER_SEND_STOPPED = 1 << 10, /* send WORK_STOPPED with the outcome */
-    KEEPER_SEND_ASKED = 1 << 11,
-    KEEPER_FREEZE = 1 << 12,      /* freeze the work; FROZEN or NOT_FROZEN follows at once */
-    KEEPER_THAW = 1 << 13,        /* let the frozen work continue */
-    KEEPER_SEND_PAUSED = 1 << 14, /* send WORK_PAUSED */
-    KEEPER_GRACE_PAUSE = 1 << 15, /* the grace period is pause_limit */
-    KEEPER_CLEAN_UP = 1 << 16,    /* start the command of --cleanup; the grace period is cleanup_timeout */
-    KEEPER_GRACE_LEAST = 1 << 17, /* prolong the grace period to SUPERVISOR_AFTER_HOOK_NS from now; GRACE_STOP can shorten it again */
-    KEEPER_RUN_HOOK = 1 << 18,    /* start the preStop hook, which may use the whole grace period */
+    KEEPER_GRACE_RELEASE = 1 << 4, /* the elector has release_timeout to release the lease */
+    KEEPER_REFUSE = 1 << 5,        /* answer START with NOT_STARTED_STALE */
+    KEEPER_SEND_STARTED = 1 << 6,
+    KEEPER_SEND_EXITED = 1 << 7,
+    KEEPER_SEND_STOPPED = 1 << 8, /* send WORK_STOPPED with the outcome */
+    KEEPER_SEND_ASKED = 1 << 9,
+    KEEPER_FREEZE = 1 << 10,      /* freeze the work; FROZEN or NOT_FROZEN follows at once */
+    KEEPER_THAW = 1 << 11,        /* let the frozen work continue */
+    KEEPER_SEND_PAUSED = 1 << 12, /* send WORK_PAUSED */
+    KEEPER_GRACE_PAUSE = 1 << 13, /* the grace period is pause_limit */
+    KEEPER_CLEAN_UP = 1 << 14,    /* start the command of --cleanup; the grace period is cleanup_timeout */
+    KEEPER_RUN_HOOK = 1 << 15,    /* start the preStop hook, which may use the whole grace period */
 };
 
 /* Why the run ends; determines the exit code of `run`. */
@@ -98,6 +94,9 @@ struct keeper_cell {
 /* Returns the decision for an event in a state. If the event is ignored, the state stays, and the other fields are 0. */
 struct keeper_cell keeper_cell(enum keeper_state state, enum keeper_event event);
 
+/* Returns the cause that the event adds to a stop. `reason` is that of the elector's newest STOP. */
+enum stop_cause keeper_states_cause(enum keeper_state state, enum keeper_event event, enum supervisor_reason reason);
+
 /* Combines two outcomes of one term's work. The first one counts, with one exception: KILLED replaces STOPPED, since the work was asked to
  * stop but had to be killed. */
 enum supervisor_outcome keeper_states_outcome(enum supervisor_outcome known, enum supervisor_outcome next);
@@ -110,6 +109,9 @@ bool keeper_states_has_work(enum keeper_state state);
 
 /* True while the work may do something, so that stop_at and kill_at count. */
 bool keeper_states_has_deadline(enum keeper_state state);
+
+/* True while the work has time to stop, so that the times of stop_times.h count. */
+bool keeper_states_is_stopping(enum keeper_state state);
 
 /* True while the command of --cleanup runs. Only its own time limit ends it. */
 bool keeper_states_is_cleaning(enum keeper_state state);

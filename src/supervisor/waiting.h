@@ -4,7 +4,7 @@
  * - A *filter*, such as `tee`: it reads a pipe of the worker, and would only die of the signal. It ends with its input, and so do its
  *   children. The filter of a job that has exited may also have a handler, as many programs for uploads do.
  *
- * Not here: the signals (leftovers.h), and when the waits end (keeper.c). */
+ * Not here: the signals (leftovers.h), and when the waits end (stop_times.h). */
 #ifndef LEASEHOLD_SUPERVISOR_WAITING_H
 #define LEASEHOLD_SUPERVISOR_WAITING_H
 

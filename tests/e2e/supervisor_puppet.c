@@ -284,8 +284,10 @@ static struct supervisor_message parse(char *text)
     for (uint32_t kind = 0; kind < SUPERVISOR_MESSAGE_KINDS; kind++)
         if (kinds[kind] && strcmp(kinds[kind], text) == 0)
             m = (struct supervisor_message){ .kind = kind };
-    if (strcmp(text, "probe-failed") == 0)
+    if (strcmp(text, "probe-failed") == 0) {
+        m.reason = SUPERVISOR_REASON_PROBE_FAILED;
         m.grace_ns = PROBE_GRACE_S * NS_PER_S;
+    }
     m.runs_hook = word("hook=") && m.stop == SUPERVISOR_STOP_REQUEST;
     m.term = strtoull(at, &at, 10);
     m.kill_at_boot_ns = strtoll(at, &at, 10);

@@ -63,6 +63,8 @@ void fake_keeper_advance(struct fake_keeper *k, int64_t now_ns)
 {
     const struct program *program = k->program;
     k->now_ns = now_ns;
+    if (k->opened_ns == 0)
+        k->opened_ns = now_ns;
     if (fake_keeper_works(k) && program->exits && now_ns >= k->works_since_ns + program->work_ms * NS_PER_MS)
         plan_end(k, now_ns, program->descendants_ms, W_EXITCODE(program->status, 0));
 
@@ -120,7 +122,7 @@ static void fork_cmd(struct fake_keeper *k, const struct supervisor_message *m)
     k->stop_at = m->stop_at_boot_ns > 0 ? m->stop_at_boot_ns : INT64_MAX;
     k->latest_exec = time_min(k->kill_at - SUPERVISOR_KILL_LEAD_NS, m->latest_start_boot_ns > 0 ? m->latest_start_boot_ns : INT64_MAX);
     k->grace_at = INT64_MAX;
-    k->drain_at = 0;
+    k->stop = (struct stop_facts){ .awaits_turn = k->options->warm, .run_began_at = k->opened_ns };
     k->outcome = SUPERVISOR_OUTCOME_NONE;
     k->reason = SUPERVISOR_REASON_NONE;
     k->wait_status = 0;
@@ -155,7 +157,7 @@ static void run_hook(struct fake_keeper *k)
 {
     int64_t end_ns = after_ms(k, k->program->hook_ms);
     k->hooks++;
-    k->hook_until = time_min(k->grace_at, end_ns + SUPERVISOR_HOOK_GAP_NS);
+    k->hook_ends_ns = end_ns;
     if (k->program->hook_ends_it)
         plan_end(k, end_ns, k->program->descendants_ms, 0);
 }
@@ -185,19 +187,16 @@ static void send_answers(struct fake_keeper *k, unsigned orders)
         end_term(k);
 }
 
-static void set_grace(struct fake_keeper *k, unsigned orders, enum keeper_event event)
+static void note_end_of_cmd(struct fake_keeper *k)
+{
+    k->stop.ended_at = k->now_ns;
+    k->stop.job_has_exited = k->options->once && WIFEXITED(k->wait_status);
+    k->stop.job_finishes = k->stop.job_has_exited && k->stop.first == STOP_BY_EXIT;
+}
+
+static void set_grace(struct fake_keeper *k, unsigned orders)
 {
     const struct supervisor_options *o = k->options;
-    int64_t drain_ns = k->probe_grace_ns > 0 ? k->probe_grace_ns : o->drain_timeout_ns;
-    bool is_outage = event == KEEPER_TERM_OVER || (event == KEEPER_LOSS && k->reason == SUPERVISOR_REASON_RENEW_DEADLINE);
-    if (orders & KEEPER_GRACE_LEAST)
-        k->grace_at = time_max(k->grace_at, k->now_ns + SUPERVISOR_AFTER_HOOK_NS);
-    if ((orders & KEEPER_GRACE_STOP) && event != KEEPER_CMD_EXITED && k->drain_at == 0)
-        k->drain_at = time_min(k->grace_at, k->now_ns + drain_ns);
-    if (orders & KEEPER_GRACE_STOP)
-        give_grace(k, time_max(supervisor_stop_grace_ns(o, k->asked, o->warm && !k->had_turn), is_outage ? o->outage_timeout_ns : 0));
-    if (orders & KEEPER_GRACE_DRAIN)
-        give_grace(k, drain_ns);
     if (orders & KEEPER_GRACE_PAUSE)
         give_grace(k, o->pause_limit_ns);
     if (orders & KEEPER_GRACE_RELEASE)
@@ -210,6 +209,9 @@ static void set_grace(struct fake_keeper *k, unsigned orders, enum keeper_event 
 static unsigned step(struct fake_keeper *k, enum keeper_event event)
 {
     struct keeper_cell cell = keeper_cell(k->state, event);
+    stop_note_cause(&k->stop, keeper_states_cause(k->state, event, k->reason), k->now_ns);
+    if (k->state == KEEPER_HOOKING && cell.next != KEEPER_HOOKING)
+        k->stop.hook_over_at = k->now_ns;
     k->state = cell.next;
     k->outcome = keeper_states_outcome(k->outcome, cell.outcome);
     k->ending = keeper_ending(k->ending, cell.ending);
@@ -221,6 +223,8 @@ static unsigned step(struct fake_keeper *k, enum keeper_event event)
         check_reach(k);
         plan_end(k, after_ms(k, k->process.is_executed ? k->program->stop_ms : 0), k->program->descendants_ms, SIGTERM);
     }
+    if (cell.orders & KEEPER_SIGNAL_REST)
+        note_end_of_cmd(k);
     if (cell.orders & KEEPER_SWEEP)
         kill_all(k);
     if (cell.orders & KEEPER_CLEAN_UP)
@@ -234,7 +238,7 @@ static unsigned step(struct fake_keeper *k, enum keeper_event event)
     if (cell.orders & KEEPER_THAW)
         k->process.is_frozen = false;
     send_answers(k, cell.orders);
-    set_grace(k, cell.orders, event);
+    set_grace(k, cell.orders);
     if (cell.orders & KEEPER_RUN_HOOK)
         run_hook(k);
 
@@ -278,9 +282,9 @@ static void on_deadline(struct fake_keeper *k, int64_t kill_at, int64_t stop_at)
 
 static void on_renewal(struct fake_keeper *k, const struct supervisor_message *m)
 {
-    bool is_in_stop = k->drain_at != 0 && keeper_states_has_deadline(k->state);
+    bool is_in_stop = stop_outlasts_term(&k->stop) && keeper_states_has_deadline(k->state);
     if (is_in_stop && m->kill_at_boot_ns > k->kill_at)
-        k->grace_at = time_max(k->grace_at, k->drain_at);
+        stop_note_renewal(&k->stop, k->kill_at);
     on_deadline(k, m->kill_at_boot_ns, is_in_stop ? INT64_MAX : m->stop_at_boot_ns);
 }
 
@@ -296,6 +300,7 @@ static void on_turn(struct fake_keeper *k, const struct supervisor_message *m)
     } else {
         on_deadline(k, m->kill_at_boot_ns, m->stop_at_boot_ns);
         k->start = m->start;
+        k->stop.awaits_turn = false;
         begin_work(k);
         send(k, SUPERVISOR_WORK_STARTED, k->term, 0);
     }
@@ -307,10 +312,8 @@ static void on_stop(struct fake_keeper *k, const struct supervisor_message *m)
     k->lost = k->lost || is_loss;
     if (m->kill_at_boot_ns > 0 && m->kill_at_boot_ns < k->kill_at)
         on_deadline(k, m->kill_at_boot_ns, 0);
-    if (m->grace_ns > 0) {
-        give_grace(k, m->grace_ns);
-        k->probe_grace_ns = m->grace_ns;
-    }
+    if (m->grace_ns > 0)
+        k->stop.probe_grace_ns = m->grace_ns;
 
     bool runs_hook = m->runs_hook && k->state == KEEPER_RUNNING;
     if (runs_hook)
@@ -410,13 +413,20 @@ static void expire_deadlines(struct fake_keeper *k)
     }
 }
 
+static struct stop_times times_of(const struct fake_keeper *k)
+{
+    return stop_times_of(k->options, &k->stop, k->kill_at);
+}
+
 static void expire(struct fake_keeper *k)
 {
     if (keeper_states_has_deadline(k->state))
         expire_deadlines(k);
-    if (k->state == KEEPER_HOOKING && k->now_ns >= time_min(k->hook_until, k->try_at))
+    if (k->state == KEEPER_HOOKING && k->now_ns >= k->hook_ends_ns)
+        k->stop.hook_ended_at = k->hook_ends_ns;
+    if (k->state == KEEPER_HOOKING && k->now_ns >= times_of(k).hook_until)
         step(k, KEEPER_HOOK_OVER);
-    if (k->now_ns >= k->grace_at) {
+    if (k->now_ns >= (keeper_states_is_stopping(k->state) ? times_of(k).kill_by : k->grace_at)) {
         k->grace_at = INT64_MAX;
         k->lost = k->lost || k->state == KEEPER_PAUSED;
         step(k, KEEPER_GRACE_OVER);

@@ -1,5 +1,5 @@
-/* A keeper and its worker in virtual time. The decisions are those of the real keeper_cell(). This file simulates the processes, and
- * follows src/supervisor/keeper.c in turning messages and times into events of that table. */
+/* A keeper and its worker in virtual time. The decisions are those of the real keeper_cell(), and the times those of stop_times_of(). This
+ * file simulates the processes, and follows src/supervisor/keeper.c in turning messages and times into events and facts. */
 #ifndef LEASEHOLD_TESTS_UNIT_RUN_FAKE_KEEPER_H
 #define LEASEHOLD_TESTS_UNIT_RUN_FAKE_KEEPER_H
 
@@ -49,10 +49,10 @@ struct fake_keeper {
     const struct program *program;
     bool has_cleanup;
     struct mailbox in, out;
-    int64_t now_ns;
+    int64_t opened_ns, now_ns;
 
     struct fake_process process;
-    int64_t works_since_ns;
+    int64_t works_since_ns, hook_ends_ns;
     int starts;      /* how often work has begun */
     int cleanups;    /* how often the command of --cleanup has begun */
     int hooks;       /* how often the preStop hook has begun */
@@ -71,8 +71,8 @@ struct fake_keeper {
     struct supervisor_start start;
     struct supervisor_message turn;
     uint64_t term, spent_term;
-    int64_t latest_exec, kill_at, stop_at, try_at, grace_at, drain_at, hook_until;
-    int64_t probe_grace_ns; /* of the probe that has failed, which ends the run; 0: none */
+    int64_t latest_exec, kill_at, stop_at, try_at, grace_at;
+    struct stop_facts stop;
 
     bool executed, cleans, lost, asked, has_result, has_reported_refusal, elector_done;
     int wait_status, elector_status;

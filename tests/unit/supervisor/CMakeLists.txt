@@ -1,4 +1,5 @@
 leasehold_unit_test(supervisor keeper_states)
+leasehold_unit_test(supervisor stop_times)
 leasehold_unit_test(supervisor tree)
 leasehold_unit_test(supervisor message)
 leasehold_unit_test(supervisor command)

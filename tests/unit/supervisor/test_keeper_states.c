@@ -26,9 +26,9 @@ static const char *const next_states[KEEPER_STATES] = {
     /* running      */ "R...DEETLLKL.KDQDDQP...H.",
     /* paused       */ "P...QEETKKK.KKQQQQQPPLR..",
     /* hooking      */ "H...LWEC.LKLKKDQDDQL....L",
-    /* losing       */ "L..QLWEC.LKLKKDQDDQL.....",
+    /* losing       */ "L..QLWEC..K.KKDQDDQ......",
     /* killing      */ "K....WEC......QQQQQ......",
-    /* draining     */ "D..QDEET.DQDQQDQDDQD.....",
+    /* draining     */ "D..QDEET..Q.QQDQDDQ......",
     /* killing last */ "Q....EET......QQQQ.......",
     /* cleaning     */ "C....WE.....K.TTTTT......",
     /* cleaning last*/ "T....EE.....Q.TTTT.......",
@@ -178,15 +178,30 @@ static void a_stop_has_an_end(void **unused)
             struct keeper_cell cell = keeper_cell(state, event);
             bool asked = cell.next == KEEPER_LOSING || cell.next == KEEPER_DRAINING;
             bool before = state == KEEPER_LOSING || state == KEEPER_DRAINING;
-            if (cell.next == KEEPER_HOOKING && state != KEEPER_HOOKING)
-                assert_true(cell.orders & KEEPER_GRACE_DRAIN);
-            if (asked && !before) {
-                assert_true(cell.orders & (state == KEEPER_HOOKING ? KEEPER_GRACE_LEAST : KEEPER_GRACE_STOP | KEEPER_GRACE_DRAIN));
+            if (keeper_states_is_stopping(cell.next) && !keeper_states_is_stopping(state))
+                assert_int_not_equal(keeper_states_cause(state, event, SUPERVISOR_REASON_NONE), STOP_NO_CAUSE);
+            if (asked && !before)
                 assert_true(cell.orders & (KEEPER_SIGNAL_CMD | KEEPER_SIGNAL_REST));
-            }
             if (cell.next == KEEPER_RELEASING && state != KEEPER_RELEASING)
                 assert_true(cell.orders & KEEPER_GRACE_RELEASE);
         }
+}
+
+static void events_add_their_cause_to_a_stop(void **unused)
+{
+    static const enum stop_cause causes[KEEPER_EVENTS] = {
+        [KEEPER_ASKED] = STOP_BY_TERM,        [KEEPER_REQUEST] = STOP_BY_HANDOVER,         [KEEPER_HOOK_DUE] = STOP_BY_HANDOVER,
+        [KEEPER_LOSS] = STOP_BY_OUTAGE,       [KEEPER_TERM_OVER] = STOP_BY_OUTAGE,         [KEEPER_PAUSE] = STOP_BY_OUTAGE,
+        [KEEPER_NOT_FROZEN] = STOP_BY_OUTAGE, [KEEPER_ELECTOR_DONE] = STOP_BY_ELECTOR_END, [KEEPER_ELECTOR_LOST] = STOP_BY_ELECTOR_END,
+    };
+
+    (void)unused;
+    for (enum keeper_event event = 0; event < KEEPER_EVENTS; event++)
+        assert_int_equal(keeper_states_cause(KEEPER_LOSING, event, SUPERVISOR_REASON_RESIGNED), causes[event]);
+    assert_int_equal(keeper_states_cause(KEEPER_RUNNING, KEEPER_REQUEST, SUPERVISOR_REASON_PROBE_FAILED), STOP_BY_FAILURE);
+    assert_int_equal(keeper_states_cause(KEEPER_RUNNING, KEEPER_REQUEST, SUPERVISOR_REASON_CHECK_FAILED), STOP_BY_FAILURE);
+    assert_int_equal(keeper_states_cause(KEEPER_RUNNING, KEEPER_CMD_EXITED, SUPERVISOR_REASON_NONE), STOP_BY_EXIT);
+    assert_int_equal(keeper_states_cause(KEEPER_RUNNING, KEEPER_PAUSE, SUPERVISOR_REASON_NONE), STOP_NO_CAUSE);
 }
 
 static void the_first_cause_is_reported(void **unused)
@@ -223,6 +238,7 @@ int main(void)
         cmocka_unit_test(only_its_time_limit_ends_a_clean_up),
         cmocka_unit_test(whoever_asks_is_heard),
         cmocka_unit_test(a_stop_has_an_end),
+        cmocka_unit_test(events_add_their_cause_to_a_stop),
         cmocka_unit_test(the_first_cause_is_reported),
         cmocka_unit_test(a_restart_gives_way_to_a_real_end),
     };
