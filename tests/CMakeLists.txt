@@ -8,7 +8,7 @@ endforeach()
 
 # tests/e2e/supervisor_puppet.c replaces these functions; mutants of the supervisor are built from it, too.
 set(supervisor_puppet_wraps clock_gettime timer_settime timerfd_settime thread_start prctl tether_open tree_signal_child kill
-  tree_signal_quick tree_signal freeze_work freeze_thaw cgroup_fork)
+  tree_visit tree_signal_quick tree_signal freeze_work freeze_thaw cgroup_fork)
 list(TRANSFORM supervisor_puppet_wraps PREPEND -Wl,--wrap=)
 
 # tests/unit/library/test_view_threads.c replaces these functions, also in its mutants.

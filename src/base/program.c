@@ -11,8 +11,16 @@
 #include <unistd.h>
 
 #include "base/system.h"
+#include "base/words.h"
 
 enum { HEAD_MAX = 256 }; /* bytes of the #! line that Linux reads */
+
+bool program_is_shell(const char *word)
+{
+    static const char *const shells[] = { "sh", "dash", "bash", "ash", "zsh", "ksh", "mksh", NULL };
+    const char *slash = strrchr(word, '/');
+    return words_have(shells, slash ? slash + 1 : word + (word[0] == '-'));
+}
 
 /* Returns 0 if the file can be executed, otherwise the reason as an errno value. */
 static int check_file(const char *path)

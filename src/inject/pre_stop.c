@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/ascii.h"
+#include "base/program.h"
 #include "base/words.h"
 #include "inject/internal.h"
 
@@ -43,17 +44,13 @@ static bool is_program_at(json_t *words, size_t at, const char *program)
 /* Such a hook waits until the Service has dropped a deleted Pod. In a handover, it would only prolong the rollout. */
 static bool only_sleeps(json_t *words)
 {
-    static const char *const shells[] = { "sh", "bash", "ash", "dash" };
     size_t first = is_program_at(words, 0, "busybox") || is_program_at(words, 0, "env");
     size_t count = json_array_size(words);
     if (is_program_at(words, first, "sleep"))
         return true;
 
-    bool is_shell = false;
-    for (size_t i = 0; i < sizeof shells / sizeof *shells; i++)
-        is_shell = is_shell || is_program_at(words, first, shells[i]);
     bool has_script = word_at(words, count - 2)[0] == '-' && strchr(word_at(words, count - 2), 'c');
-    return is_shell && has_script && script_only_sleeps(word_at(words, count - 1));
+    return program_is_shell(word_at(words, first)) && has_script && script_only_sleeps(word_at(words, count - 1));
 }
 
 /* The kubelet rejects tcpSocket in a hook, and the action `sleep` only sleeps. */

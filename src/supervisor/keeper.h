@@ -75,6 +75,7 @@ struct keeper_term {
     struct stop_facts stop;
     bool withholds_signal; /* the stop signal is due, but would only kill a CMD that is starting */
     int64_t signalled_at;  /* when CMD got the stop signal; 0: not yet */
+    unsigned looks;        /* at the leftovers that wait */
     bool is_hurried;       /* a reason to stop has come while a job's background processes finish */
     int wait_status;       /* of CMD, as from waitpid(2) */
     enum supervisor_outcome outcome;

@@ -9,7 +9,7 @@
 
 #include "base/fd.h"
 #include "base/proc.h"
-#include "base/words.h"
+#include "base/program.h"
 
 enum { FILE_NAME_MAX = 32, TEXT_MAX = 256 };
 
@@ -38,12 +38,10 @@ bool listening_ignores(int proc_fd, pid_t pid, int signal)
 
 bool listening_is_shell(int proc_fd, pid_t pid)
 {
-    static const char *const shells[] = { "sh", "dash", "bash", "ash", "zsh", "ksh", "mksh", NULL };
     char file[FILE_NAME_MAX], program[TEXT_MAX];
 
     proc_read(proc_fd, file_of(pid, "cmdline", file), program, sizeof program);
-    const char *slash = strrchr(program, '/');
-    return words_have(shells, slash ? slash + 1 : program);
+    return program_is_shell(program);
 }
 
 /* A shell catches INT even without a trap, and then only waits for its child. So a trap for TERM is taken as the sign of one for INT. With

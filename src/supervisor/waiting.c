@@ -96,11 +96,22 @@ static void note(void *survey, const struct tree_process *p)
     bool listens = known->stops_children || listening_for(s->proc_fd, p->pid, s->signal);
     known->process = *p;
     known->is_found = true;
+    known->listens = listens;
     known->stops_children = listens && !listening_is_shell(s->proc_fd, p->pid);
     if (s->waiting->job_has_exited)
         known->is_filter = known->is_filter || waiting_is_job_filter(s->proc_fd, p->pid);
     else
         known->is_filter = !listens && reads_pipe_of_worker(s->proc_fd, p->pid);
+}
+
+/* A loop over a pipe looks like a filter. But if a process below it listens for the signal, that one does the work, and needs its time. */
+static void unmask_loops(struct waiting *w)
+{
+    for (size_t i = 0; i < w->count; i++) {
+        struct waiting_process *at = w->list[i].listens ? &w->list[i] : NULL;
+        for (size_t steps = 0; at && steps < w->count; at = find(w, at->process.parent), steps++)
+            at->is_filter = false;
+    }
 }
 
 void waiting_survey(struct waiting *w, int proc_fd, int signal)
@@ -119,6 +130,8 @@ void waiting_survey(struct waiting *w, int proc_fd, int signal)
         if (w->list[i].is_found)
             w->list[kept++] = w->list[i];
     w->count = kept;
+    if (!w->job_has_exited)
+        unmask_loops(w);
 
     w->only_filters = true;
     for (size_t i = 0; i < w->count && w->only_filters; i++)
@@ -146,6 +159,22 @@ bool waiting_has_held(struct waiting *w, const struct tree_process *p)
 bool waiting_is_filter(struct waiting *w, const struct tree_process *p)
 {
     return lineage_of(w, p).is_filter;
+}
+
+bool waiting_has_lost_program(const struct waiting *w, int proc_fd)
+{
+    for (size_t i = 0; i < w->count; i++)
+        if (w->list[i].stops_children && tree_has_ended(proc_fd, w->list[i].process.pid))
+            return true;
+    return false;
+}
+
+bool waiting_has_writer(struct waiting *w, int proc_fd)
+{
+    for (size_t i = 0; i < w->count; i++)
+        if (!waiting_is_filter(w, &w->list[i].process) && !tree_has_ended(proc_fd, w->list[i].process.pid))
+            return true;
+    return false;
 }
 
 bool waiting_holds_any(const struct waiting *w)

@@ -2,7 +2,7 @@
  * - A process below a program that listens for the signal. That program stops its own children, or lets them finish their tasks. A shell is
  *   no such program: it runs its trap only when its child has ended.
  * - A *filter*, such as `tee`: it reads a pipe of the worker, and would only die of the signal. It ends with its input, and so do its
- *   children. The filter of a job that has exited may also have a handler, as many programs for uploads do.
+ *   children, none of which may listen. The filter of a job that has exited may have a handler, as many programs for uploads do.
  *
  * Not here: the signals (leftovers.h), and when the waits end (stop_times.h). */
 #ifndef LEASEHOLD_SUPERVISOR_WAITING_H
@@ -15,6 +15,7 @@ enum { WAITING_PROCESSES_MAX = 1024 }; /* further processes do not wait */
 struct waiting_process {
     struct tree_process process;
     bool stops_children; /* it stays set, since a program can ignore the signal once it has got it */
+    bool listens;
     bool is_filter;
     bool is_found;   /* by the last survey */
     bool has_waited; /* before the last survey */
@@ -46,6 +47,11 @@ bool waiting_is_filter(struct waiting *w, const struct tree_process *p);
 
 /* True if the process is a filter of a job now. */
 bool waiting_is_job_filter(int proc_fd, pid_t pid);
+
+/* These read only the processes of the last survey, and not all of /proc. True if a program that stops its own children has ended since,
+ * and true if a process still lives that is no filter. */
+bool waiting_has_lost_program(const struct waiting *w, int proc_fd);
+bool waiting_has_writer(struct waiting *w, int proc_fd);
 
 /* True if a process waits since this round. */
 bool waiting_holds_any(const struct waiting *w);

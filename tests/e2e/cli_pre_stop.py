@@ -48,7 +48,7 @@ def passed(output):
 @pytest.mark.parametrize("hook", [
     {"sleep": {"seconds": 5}}, {"tcpSocket": {"port": 80}}, {}, command(), command("sleep", "5"), command("/bin/sleep", "5"),
     command("/bin/busybox", "sleep", "5"), script("sleep 5"), script(" /bin/sleep 0.5;\n"), script('exec sleep "${DELAY:-5}"'),
-    command("/usr/bin/env", "bash", "-e", "-c", "sleep $DELAY"),
+    command("/usr/bin/env", "bash", "-e", "-c", "sleep $DELAY"), command("/bin/zsh", "-c", "sleep 5"),
 ], ids=json.dumps)
 def test_a_hook_without_effect_is_not_passed(hook):
     done = call(IMAGE, text=with_hook(hook))

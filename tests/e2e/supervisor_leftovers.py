@@ -108,6 +108,9 @@ SHAPES = {
     "a_second_script_that_ignores_quit": ("trap 'exit 131' QUIT; sh ignore.sh & wait", (QUIT,), "QUIT"),
     "a_wrapper_without_a_handler": (f"{RUN} bare-wrapper; :", (), "TERM"),
     "a_program_that_reads_a_pipe": (f"sleep 600 | {RUN}", (), "TERM"),
+    "a_task_below_a_loop": (f"seq 9 | while read name; do {RUN}; done; :", (), "TERM"),
+    "a_task_below_xargs": (f"seq 9 | xargs -I NAME {RUN}; :", (), "TERM"),
+    "a_login_shell_with_a_trap": ("bash -c 'exec -a -sh sh trap.sh'; :", (), "TERM"),
     "a_script_that_exits_with_0_on_quit": (f"trap 'exit 0' QUIT; {RUN} & wait", (QUIT,), "QUIT"),
     "a_program_that_handles_winch": (f"trap 'exit 0' WINCH; {RUN} & wait", (WINCH,), "WINCH"),
     "a_save_in_a_process_that_outlives_the_program": (f"{RUN} saver; :", (), "TERM"),
@@ -148,7 +151,7 @@ def test_a_program_that_shields_its_save_gets_no_term(words):
 # ---- a program stops its own children ----
 
 def pass_real_time(run):
-    """The keeper looks at the processes that wait whenever it has been idle for 50 ms."""
+    """The keeper looks at the processes that wait whenever it has been idle for 50 ms, and surveys them if one that matters has ended."""
     run.settle()
     time.sleep(0.2)
 
@@ -193,6 +196,27 @@ def test_a_filter_passes_the_last_words_on(filter_):
         run.move_to(run.now + DRAIN_TIMEOUT - 1)
         pass_real_time(run)
         assert_saves(run, "TERM", "stopped")
+
+
+def test_a_loop_whose_task_begins_later_gets_its_signal():
+    with script(f"seq 9 | while read name; do : >ready; {AFTER_NEXT}; {RUN}; done; :") as run:
+        run.send("handover")
+        await_end_of_cmd(run)
+        begin_next_step(run)
+        run.wait("the signal", lambda: signals(run))
+        assert_saves(run, "TERM", "stopped")
+
+
+def test_the_keeper_seldom_scans_while_a_filter_waits():
+    """The processes of both sides come and go."""
+    with script(f"sh -c \"trap '{AFTER_GO}; exit' TERM; {IDLE}\" | {{ {AFTER_GO}; cat; }}") as run:
+        run.send("handover")
+        await_end_of_cmd(run)
+        began, before = time.monotonic(), run.board.visits
+        time.sleep(1)
+        assert run.board.visits - before <= 4 * (time.monotonic() - began) + 4, "the keeper scans too often"
+        (run.folder / "go").touch()
+        run.hears("stopped")
 
 
 @pytest.mark.parametrize(("ending", "delay", "outcome"), [("wait", 4 * S, "stopped"), (f"{AFTER_READY}; exit 1", 100 * MS, "ended")], ids=["stop", "crash"])

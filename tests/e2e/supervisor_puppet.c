@@ -50,6 +50,7 @@ static int test_fd;
 static struct {
     _Atomic int64_t now_ns;
     _Atomic int64_t signals_handled;
+    _Atomic int64_t visits; /* calls of tree_visit(), each of which scans /proc */
 } *board;
 
 /* The keeper's timers, in virtual time. 0: not armed. */
@@ -212,6 +213,12 @@ WRAP(int, tree_signal, (int proc_fd, pid_t root, const struct tree_spared *spare
     if (word("hangs-in-scan") && is_keeper)
         hang(0);
     return word("no-scan") ? 0 : __real_tree_signal(proc_fd, root, spared, signal);
+}
+
+WRAP(int, tree_visit, (int proc_fd, pid_t root, tree_visitor *visit, void *user))
+{
+    board->visits++;
+    return __real_tree_visit(proc_fd, root, visit, user);
 }
 
 WRAP(bool, freeze_work, (struct freezer * f, int proc_fd, const struct cgroup *cgroup, pid_t root, int64_t until_boot_ns))

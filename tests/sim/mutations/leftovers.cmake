@@ -12,4 +12,8 @@ puppet_mutation(killed_job_has_time_to_finish leftovers the_child_of_a_killed_jo
 puppet_mutation(stray_process_costs_a_run leftovers time_to_finish[half_the_rest])
 puppet_mutation(cut_filter_is_a_success leftovers changes_the_status[cut])
 puppet_mutation(own_pipeline_is_a_cut leftovers job_has_stopped_is_no_filter)
+puppet_mutation(loop_counts_as_filter leftovers a_task_below_a_loop)
+puppet_mutation(loop_hides_later_task leftovers task_begins_later)
+puppet_mutation(each_look_scans leftovers seldom_scans)
+puppet_mutation(login_shell_is_a_program leftovers a_login_shell)
 cli_mutation(forced_run_costs_the_next once_every a_quarter_of_the_interval)
