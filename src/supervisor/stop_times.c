@@ -7,13 +7,16 @@
 #define FILTER_NS (4 * NS_PER_S)
 #define FILTER_AFTER_CRASH_NS (100 * NS_PER_MS)
 
+/* The longest time for the processes that a crashed worker has left behind. The failover waits for them. */
+#define AFTER_CRASH_NS (4 * NS_PER_S)
+
 /* The longest time to finish that --once-every gives a job's background processes. */
 #define BACKGROUND_MAX_NS (600 * NS_PER_S)
 
 /* ---- the table ---- */
 
 /* The time to stop. */
-enum period { DRAIN, PROBE_GRACE, OUTAGE, OUTAGE_OR_DRAIN, STOP_TIMEOUT };
+enum period { DRAIN, PROBE_GRACE, OUTAGE, OUTAGE_OR_DRAIN, OUTAGE_IF_LEADING, AFTER_CRASH };
 
 /* How long a job's background processes may still finish. */
 enum finish { NO_LONGER, FOR_DRAIN, HALFWAY_TO_KILL, UNTIL_DRAIN_ENDS, BY_SCHEDULE };
@@ -24,14 +27,14 @@ static const struct row {
     enum period period;
     enum finish finish;
 } rows[STOP_CAUSES] = {
-    /* cause                     planned  time to stop     background processes */
-    [STOP_BY_TERM]           = { true,    DRAIN,           NO_LONGER },
-    [STOP_BY_HANDOVER]       = { true,    DRAIN,           FOR_DRAIN },
-    [STOP_BY_FAILURE]        = { true,    PROBE_GRACE,     FOR_DRAIN },
-    [STOP_BY_OUTAGE]         = { false,   OUTAGE,          HALFWAY_TO_KILL },
-    [STOP_BY_RENEWED_OUTAGE] = { false,   OUTAGE_OR_DRAIN, UNTIL_DRAIN_ENDS },
-    [STOP_BY_ELECTOR_END]    = { false,   STOP_TIMEOUT,    NO_LONGER },
-    [STOP_BY_EXIT]           = { false,   STOP_TIMEOUT,    BY_SCHEDULE },
+    /* cause                     planned  time to stop       background processes */
+    [STOP_BY_TERM]           = { true,    DRAIN,             NO_LONGER },
+    [STOP_BY_HANDOVER]       = { true,    DRAIN,             FOR_DRAIN },
+    [STOP_BY_FAILURE]        = { true,    PROBE_GRACE,       FOR_DRAIN },
+    [STOP_BY_OUTAGE]         = { false,   OUTAGE,            HALFWAY_TO_KILL },
+    [STOP_BY_RENEWED_OUTAGE] = { false,   OUTAGE_OR_DRAIN,   UNTIL_DRAIN_ENDS },
+    [STOP_BY_ELECTOR_END]    = { false,   OUTAGE_IF_LEADING, NO_LONGER },
+    [STOP_BY_EXIT]           = { false,   AFTER_CRASH,       BY_SCHEDULE },
 };
 /* clang-format on */
 
@@ -85,10 +88,12 @@ static int64_t period_ns(const struct supervisor_options *o, const struct stop_f
         return outage_ns;
     case OUTAGE_OR_DRAIN:
         return time_max(outage_ns, period_ns(o, f, STOP_BY_FAILURE));
-    case STOP_TIMEOUT:
+    case OUTAGE_IF_LEADING: /* a standby must campaign again soon */
+        return f->awaits_turn ? stop_ns : outage_ns;
+    case AFTER_CRASH:
         break;
     }
-    return stop_ns;
+    return f->job_has_exited ? stop_ns : time_min(stop_ns, AFTER_CRASH_NS);
 }
 
 /* A planned cause does not hurry a stop that is under way, unless it is a probe with a grace period of its own. */

@@ -62,8 +62,8 @@ struct supervisor_options {
     int64_t interval_ns;        /* with `once`: the next run of the job is due so long after supervisor_run() has begun; 0: none is */
     bool allow_new_privs;       /* --allow-new-privs: CMD may gain privileges by exec; we may then lack the right to kill it */
     bool use_cgroup;            /* put CMD into its own cgroup v2 leaf if possible, so that the whole tree can be killed at once */
-    int64_t stop_timeout_ns;    /* --stop-timeout: time to stop after a loss, and for processes left by CMD; at most until kill_at */
-    int64_t outage_timeout_ns;  /* if longer, it replaces that when the lease could not be renewed; at most until kill_at */
+    int64_t stop_timeout_ns;    /* --stop-timeout: time to stop after a loss, and for a job's processes; at most until kill_at */
+    int64_t outage_timeout_ns;  /* if longer, it replaces that when no renewal comes; at most until kill_at */
     int64_t drain_timeout_ns;   /* --drain-timeout: time to stop after TERM or INT, and after SUPERVISOR_STOP_REQUEST */
     int64_t start_limit_ns;     /* CMD counts as starting for so long, or until SUPERVISOR_HAS_STARTED; 0: never */
     bool warm;                  /* --warm: CMD learns by a pipe when its term begins, see SUPERVISOR_TURN */
@@ -92,8 +92,8 @@ struct supervisor_options {
 /* Stop signal TERM; 4 s to stop, 25 s to drain, 5 s to release; restart pause 1 s; a cgroup if possible. Set argv and path yourself. */
 struct supervisor_options supervisor_options_default(void);
 
-/* Returns the time to stop after a loss, or after the end of the elector. No lease limits a program that has never had its turn, so if the
- * user has asked the run to end, it keeps the drain timeout. */
+/* Returns the least time to stop after a loss, or after the end of the elector. No lease limits a program that has never had its turn, so
+ * if the user has asked the run to end, it keeps the drain timeout. */
 int64_t supervisor_stop_grace_ns(const struct supervisor_options *options, bool is_asked, bool awaits_turn);
 
 /* The elector. It is called in its own process, where only the watchdog thread of the supervisor runs beside it. stdin and stdout are

@@ -6,6 +6,7 @@ import resource
 
 import pytest
 from e2e.puppet_world import CLEANUP_TIMEOUT, DRAIN_TIMEOUT, MS, PAUSE_LIMIT, STAMPER, STOP_TIMEOUT, WITH_DAEMON, Puppet, S
+from support.process import stat_of
 
 KEEPER_LEAD, TIMER_LEAD, FREEZE_ADVANCE = 150 * MS, 75 * MS, 75 * MS
 NO_DEADLINE = 2**61 - 1
@@ -166,6 +167,20 @@ def test_the_time_to_stop_ends(order, time_to_stop):
         run.settle()
         assert_dies_at(run, run.now + time_to_stop)
         run.hears("killed")
+
+
+@pytest.mark.parametrize(("lease", "time_to_stop"), [(60 * S, 20 * S), (10 * S, 10 * S - KEEPER_LEAD)], ids=["long_lease", "short_lease"])
+def test_without_its_elector_the_worker_has_the_time_of_an_outage(lease, time_to_stop):
+    with Puppet(f"outage-timeout={20 * S}", worker=("sh", "-c", "trap 'echo got TERM' TERM; $0 stamps --ignore-term & wait; wait", STAMPER[0])) as run:
+        run.lead(run.now + lease)
+        end = run.now + time_to_stop
+        run.kill("elector")
+        run.wait("the signal", lambda: "got TERM" in run.log())
+        run.move_to(end - 1)
+        run.wait("the keeper to sleep", lambda: (stat := stat_of(run.family["keeper"])) is None or stat.state == "S")
+        run.assert_works()
+        run.move_to(end)
+        run.await_death()
 
 
 @pytest.mark.parametrize("handover_s", [0, 2], ids=["outage", "handover_and_outage"])

@@ -379,6 +379,13 @@ def test_a_renewal_does_not_delay_the_kill_after_a_crash():
         run.hears("ended")
 
 
+def test_a_long_stop_timeout_does_not_delay_the_kill_after_a_crash():
+    with script(f"(trap '' TERM; : >ready; exec sleep 600) & {AFTER_READY}; exit 1", f"stop-timeout={600 * S}") as run:
+        run.hears("exited")
+        run.move_to(run.now + 4 * S)
+        run.hears("ended")
+
+
 # ---- jobs ----
 
 @pytest.mark.parametrize("status", [0, 3])

@@ -6,7 +6,7 @@
  * The elector passes each packet "KIND TERM KILL_AT STOP_AT LATEST_START" on to the keeper, and each answer back.
  *
  * Options of the supervisor: warm, pause, once, signal-group, cgroup, stop-signal=N, run-as=USER, cleanup=SCRIPT, hook=SCRIPT,
- *   start-limit=NS, interval=NS, in-container
+ *   start-limit=NS, interval=NS, stop-timeout=NS, outage-timeout=NS, in-container
  * Defences that are taken away: no-timer, no-watchdog, no-death-signal, no-tether, no-child-kill, no-group-kill, no-lists, no-scan,
  *   no-release-timeout
  * Faults:
@@ -352,6 +352,10 @@ static struct supervisor_options options_for(char **command, const char *path)
         options.as = &user;
     if (word("interval="))
         options.interval_ns = strtoll(word("interval="), NULL, 10);
+    if (word("stop-timeout="))
+        options.stop_timeout_ns = strtoll(word("stop-timeout="), NULL, 10);
+    if (word("outage-timeout="))
+        options.outage_timeout_ns = strtoll(word("outage-timeout="), NULL, 10);
     if (word("start-limit="))
         options.start_limit_ns = strtoll(word("start-limit="), NULL, 10);
     if (word("hook=")) {

@@ -173,8 +173,7 @@ static bool read_outage(struct run_config *c, const struct arguments *a, char me
     return flags_read_duration(a, FLAG_PAUSE_LIMIT, &s->pause_limit_ns, message);
 }
 
-/* The worker has as long to stop in an outage as in a planned stop, and the default lease grows to fit (settings/stop_time.h). What a
- * crashed worker leaves behind keeps the stop timeout, so that it delays no failover. */
+/* The worker has as long to stop in an outage as in a planned stop, and the default lease grows to fit (settings/stop_time.h). */
 static bool reserve_drain(struct run_config *c, char message[FLAGS_MESSAGE_MAX])
 {
     struct supervisor_options *s = &c->supervisor;

@@ -72,8 +72,8 @@ static const struct {
     [STOP_BY_FAILURE]        = { DRAIN,  true,  DRAIN },
     [STOP_BY_OUTAGE]         = { OUTAGE, false, 5 * S },
     [STOP_BY_RENEWED_OUTAGE] = { DRAIN,  false, DRAIN - STOP },
-    [STOP_BY_ELECTOR_END]    = { STOP,   false, 0 },
-    [STOP_BY_EXIT]           = { STOP,   false, 590 * S },
+    [STOP_BY_ELECTOR_END]    = { OUTAGE, false, 0 },
+    [STOP_BY_EXIT]           = { 4 * S,  false, 590 * S },
 };
 /* clang-format on */
 
@@ -122,6 +122,27 @@ static void a_chosen_stop_timeout_is_the_time_in_an_outage(void **)
 {
     options.outage_timeout_ns = 0;
     come(STOP_BY_OUTAGE, 0);
+    EXPECT(kill_by, STOP);
+}
+
+static void a_program_on_standby_has_the_stop_timeout_without_its_elector(void **)
+{
+    facts.awaits_turn = true;
+    come(STOP_BY_ELECTOR_END, 0);
+    EXPECT(kill_by, STOP);
+}
+
+static void a_shorter_stop_timeout_holds_after_a_crash(void **)
+{
+    options.stop_timeout_ns = NS_PER_S;
+    come(STOP_BY_EXIT, 0);
+    EXPECT(kill_by, S);
+}
+
+static void the_exit_of_a_job_is_no_crash(void **)
+{
+    come(STOP_BY_EXIT, 0);
+    facts.job_has_exited = true;
     EXPECT(kill_by, STOP);
 }
 
@@ -274,6 +295,9 @@ int main(void)
         TEST(each_cause_limits_the_background_processes_of_a_job),
         TEST(a_probe_can_have_its_own_time),
         TEST(a_chosen_stop_timeout_is_the_time_in_an_outage),
+        TEST(a_program_on_standby_has_the_stop_timeout_without_its_elector),
+        TEST(a_shorter_stop_timeout_holds_after_a_crash),
+        TEST(the_exit_of_a_job_is_no_crash),
         TEST(the_earliest_end_counts),
         TEST(an_outage_shortens_a_handover_until_the_server_returns),
         TEST(a_second_outage_begins_no_further_drain),
