@@ -32,6 +32,22 @@ static json_t *volume_of(const struct version *v, json_t *mount)
     return json_object_get(v->volumes, tree_text(mount, "name"));
 }
 
+static bool has_setting(const struct version *v, const char *option, const char *variable)
+{
+    return running_option(v->arguments, option) || tree_find(tree_get(v->worker, "env"), "name", variable);
+}
+
+/* A new container undoes what the hook has done to the old one, but not what it has done to the rest of the Pod. A mark on a volume that
+ * outlives the Pod is no new risk: the next plain Pod has found it, too. */
+static void check_reach_of_hook(struct version *v, const char *kind, const char *name)
+{
+    if (inject_has_pre_stop(v->worker) && !has_setting(v, "--cleanup", "LEASEHOLD_CLEANUP"))
+        add(v, RISK_PRE_STOP, name,
+            json_sprintf("the preStop hook also runs when only the worker stops, and the Pod can then lead again with its old %s %s: "
+                         "give --cleanup with a command that undoes the hook there; if the hook leaves no mark there",
+                         kind, name));
+}
+
 /* ---- the other containers ---- */
 
 /* Returns the port's name, or its number as text. */
@@ -74,6 +90,7 @@ static void check_other_container(struct version *v, json_t *other)
 {
     const char *name = tree_text(other, "name");
     bool writes = inject_writes_data(v->data_volumes, other);
+    check_reach_of_hook(v, "container", name);
     if (writes || (has_image_of_worker(v, other) && !is_server(v, other)))
         add(v, RISK_OTHER_CONTAINERS, name,
             json_sprintf("container %s %s, and with standbys it runs in all Pods at once: %sgive it a workload of its own; if its copies "
@@ -195,6 +212,8 @@ static void check_volumes(struct version *v)
         json_t *volume = volume_of(v, mount);
         if (tree_is_true(mount, "readOnly") || tree_is(mount, "name", LOCK_VOLUME))
             continue;
+        if (is_empty_dir(volume) || tree_get(volume, "ephemeral"))
+            check_reach_of_hook(v, "volume", tree_text(volume, "name"));
         if (tree_get(volume, "hostPath") && can_move)
             check_host_path(v, volume);
         else if (is_empty_dir(volume))
@@ -213,11 +232,6 @@ static void check_kind(struct version *v, json_int_t first_ordinal)
                          "also, the old version can return after a migration, and a StatefulSet starts its worker twice in a rollout: "
                          "change to a Deployment with Recreate and `hostname: %s-%lld` (" INJECT_POD_NAME_PAGE "); if none of this matters",
                          name, first_ordinal, name, first_ordinal));
-}
-
-static bool has_setting(const struct version *v, const char *option, const char *variable)
-{
-    return running_option(v->arguments, option) || tree_find(tree_get(v->worker, "env"), "name", variable);
 }
 
 /* The drain timeout is the grace period of the original manifest. The grace period of a converted one is longer. */

@@ -60,6 +60,11 @@ static bool has_effect(json_t *hook)
     return tree_get(hook, "httpGet") || (json_array_size(words) > 0 && !only_sleeps(words));
 }
 
+bool inject_has_pre_stop(json_t *container)
+{
+    return has_effect(tree_get(container, "lifecycle.preStop"));
+}
+
 void inject_pass_pre_stop(struct inject *j)
 {
     json_t *hook = tree_get(j->container, "lifecycle.preStop"), *env = tree_get(j->container, "env");
@@ -74,6 +79,5 @@ void inject_pass_pre_stop(struct inject *j)
 
     json_object_del(tree_put(j->container, "env", json_pack("{ss so}", "name", HOOK_VARIABLE, "value", text)), "valueFrom");
     if (!was_passed)
-        inject_warn(j, INJECT_RISK,
-                    "the preStop hook also runs when a standby ends, and in each handover, after which its container lives on");
+        inject_warn(j, INJECT_RISK, "the preStop hook also runs in each handover, and when a standby ends: let it not wait for the worker");
 }

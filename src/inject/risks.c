@@ -24,6 +24,7 @@ static const char *const names[INJECT_RISKS] = {
     [RISK_MISSING_SERVICE] = "missing-service",
     [RISK_DEFAULT_ACCOUNT] = "default-account",
     [RISK_LONG_STOP] = "long-stop",
+    [RISK_PRE_STOP] = "pre-stop",
 };
 
 /* ---- what the user has accepted ---- */
@@ -110,7 +111,8 @@ static bool asks_for_standbys(const struct inject *j)
 
 bool risks_report(struct inject *j, enum inject_risk risk, bool has_begun, const char *format, ...)
 {
-    bool harms = risk == RISK_DEFAULT_ACCOUNT || asks_for_standbys(j); /* the first step binds the Role */
+    /* The first step binds the Role, and its only Pod can lead again after its hook. */
+    bool harms = risk == RISK_DEFAULT_ACCOUNT || risk == RISK_PRE_STOP || asks_for_standbys(j);
     if (j->risks[risk].is_accepted)
         return true;
     if (j->request->step == INJECT_UNDECIDED) /* the cluster may have accepted the risk, or have it already */

@@ -100,6 +100,61 @@ def test_a_second_pass_adds_the_variable_and_says_so():
     assert "in each handover" in done.stderr
 
 
+def beside_hook(hook, container=None, **pod):
+    one = json.loads(with_hook(hook, **(container or {})))
+    spec = one["spec"]["template"]["spec"]
+    spec.update(pod, containers=spec["containers"] + pod.get("containers", []))
+    return json.dumps(one), f"--container={spec['containers'][0]['name']}"
+
+
+def with_volume(source, hook=None, **mount):
+    return beside_hook(hook or command("drain"), {"volumeMounts": [{"name": "v", "mountPath": "/tmp", **mount}]}, volumes=[{"name": "v", **source}])
+
+
+OTHER = {"name": "proxy", "image": "proxy"}
+
+
+@pytest.mark.parametrize("case", [
+    pytest.param(with_volume({"emptyDir": {}}), id="empty_dir"),
+    pytest.param(with_volume({"ephemeral": {}}), id="ephemeral"),
+    pytest.param(beside_hook({"httpGet": {"port": 81}}, containers=[OTHER]), id="container"),
+    pytest.param(beside_hook(command("drain"), initContainers=[OTHER | {"restartPolicy": "Always"}]), id="sidecar"),
+])
+def test_a_hook_that_can_leave_a_mark_is_refused(case):
+    text, worker = case
+    done = call(IMAGE, worker, "--replicas=1", text=text)
+    assert (done.returncode, done.stdout) == (1, ""), "even a single Pod leads again"
+    assert "--accept=pre-stop" in done.stderr
+    for remedy in "--accept=pre-stop", "--cleanup=undo":
+        assert call(IMAGE, text=inject(worker, remedy, text=text)).returncode == 0
+
+
+@pytest.mark.parametrize("case", [
+    pytest.param(with_volume({"emptyDir": {}}, readOnly=True), id="read_only"),
+    pytest.param(with_volume({"emptyDir": {}}, command("sleep", "5")), id="sleep"),
+    pytest.param(with_volume({"nfs": {"path": "/"}}), id="persistent"),
+    pytest.param(beside_hook(command("drain"), initContainers=[OTHER]), id="init"),
+])
+def test_other_hooks_are_no_risk(case):
+    text, worker = case
+    done = call(IMAGE, worker, text=text)
+    assert done.returncode == 0 and "--accept=pre-stop" not in done.stderr + call(IMAGE, text=done.stdout).stderr
+
+
+def restart_rule(operator, *values):
+    return {"restartPolicy": "Never", "restartPolicyRules": [{"action": "Restart", "exitCodes": {"operator": operator, "values": values}}]}
+
+
+@pytest.mark.parametrize(("container", "is_refused"), [
+    ({"restartPolicy": "OnFailure"}, True), (restart_rule("In", 1), True), (restart_rule("NotIn", 0), True),
+    ({"restartPolicy": "Always"}, False), (restart_rule("In", 1, 0), False), (restart_rule("NotIn", 1), False),
+    ({"restartPolicy": "Never", "securityContext": {"readOnlyRootFilesystem": True}}, False),
+])
+def test_a_container_must_restart_after_a_handover(container, is_refused):
+    done = call(IMAGE, text=deployment(**container))
+    assert (done.returncode, "would leave it dead" in done.stderr) == (is_refused, is_refused), done.stderr
+
+
 # ---- run ----
 
 class Hook(Workers):

@@ -40,7 +40,8 @@ def manifests(**pod: object) -> str:
     template = {"metadata": {"labels": labels, "annotations": {"prometheus.io/scrape": "true"}}, "spec": POD | pod}
     return json.dumps({"apiVersion": "v1", "kind": "List", "items": [
         {"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": {"selector": labels, "ports": [{"port": 80}]}},
-        {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata, "spec": {"selector": {"matchLabels": labels}, "template": template}}]})
+        {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata | {"annotations": {"leasehold.dev/accept": "pre-stop"}},
+         "spec": {"selector": {"matchLabels": labels}, "template": template}}]})
 
 
 def call(command: str, text: str, *options: str) -> subprocess.CompletedProcess[str]:

@@ -376,7 +376,8 @@ bool run_config_has_own_container(const struct run_config *c)
 {
     bool is_converted = c->supervisor.in_application && c->rollout.revision[0];
     bool is_job = c->supervisor.once || c->once_every.interval_us;
-    return is_converted && !is_job && !c->has_slots && c->group_count == 1;
+    bool works_alone = !c->has_slots && c->group_count == 1;
+    return is_converted && !is_job && (works_alone || run_config_has_hook(c));
 }
 
 void run_config_free(struct run_config *c)

@@ -91,8 +91,13 @@ struct run_config {
 };
 
 /* True if the worker continues on the files of its container, and the kubelet replaces that container when the run ends. Copies that work
- * at once continue nothing. */
+ * at once continue nothing, but their hook can drain the container. */
 bool run_config_has_own_container(const struct run_config *c);
+
+static inline bool run_config_has_hook(const struct run_config *c)
+{
+    return c->pre_stop.action != VITAL_NONE;
+}
 
 /* Reads arguments whose command has run_flags, and PRE_STOP_VARIABLE. Prints nothing, and uses no file, socket or clock.
  *

@@ -108,7 +108,7 @@ static void send_start(struct elector *x)
 
 static void start(struct elector *x)
 {
-    own_files_begin_work(&x->rollout.files);
+    own_files_begin_work(&x->rollout.files, run_config_has_hook(x->config));
     x->start.kind = x->config->supervisor.warm ? SUPERVISOR_TURN : SUPERVISOR_START;
     x->start.term += !x->config->supervisor.warm;
     job_leads(&x->job);
@@ -305,6 +305,15 @@ static void restart_if_due(struct elector *x)
     bool is_early = x->rollout.follows_own_revision && !would_forget_handover(x);
     if (rollout_needs_restart(&x->rollout) && x->work == WORK_IDLE && (is_early || x->rollout.would_lead))
         restart(x);
+}
+
+/* With --warm, the next program would start at once, in the container that the hook has drained. */
+static void prepare_or_restart(struct elector *x)
+{
+    if (x->config->supervisor.warm && run_config_has_hook(x->config) && rollout_needs_restart(&x->rollout))
+        restart(x);
+    else
+        prepare(x);
 }
 
 /* ---- the base group, whose lease slot 0 also needs ---- */
@@ -506,7 +515,7 @@ static void on_work_stopped(struct elector *x, const struct supervisor_message *
     campaign_after_early_stop(x, m);
     work_stopped(x);
     if (!m->run_ends && !has_failed_probe(x))
-        prepare(x);
+        prepare_or_restart(x);
 }
 
 struct elector_orders elector_on_message(struct elector *x, const struct supervisor_message *m, int64_t now_ns)

@@ -77,7 +77,10 @@ static void announce_restart(const struct outputs *o)
     if (o->status_server)
         content.started_s = status_server_start_s(o->status_server);
 
-    cli_log("run", "another Pod's worker has run since ours, so the files of this container are out of date: exiting, to get a new one");
+    const char *reason = "another Pod's worker has run since ours, so the files of this container are out of date";
+    if (run_config_has_hook(&o->run->config))
+        reason = "the preStop hook may have drained this container";
+    cli_log("run", "%s: exiting, to get a new one", reason);
     if (local_lock && restart_file_write(local_lock, &content) < 0)
         cli_log("run", "cannot write a file beside %s (%m): the next container will not know of the handover", local_lock);
 }

@@ -4,9 +4,9 @@
 
 enum { US_PER_MS = 1000 };
 
-void own_files_begin_work(struct own_files *f)
+void own_files_begin_work(struct own_files *f, bool ends_with_hook)
 {
-    f->age = OWN_FILES_NEWEST;
+    f->age = ends_with_hook ? OWN_FILES_OLD : OWN_FILES_NEWEST;
 }
 
 void own_files_see_own_record(struct own_files *f, int64_t renew_us)

@@ -21,7 +21,9 @@ struct own_files {
     int64_t led_until_us; /* the latest timestamp of our records, including renewals that got no answer */
 };
 
-void own_files_begin_work(struct own_files *f);
+/* A preStop hook can drain the container, so its files are of no use to a second worker. They count as old from the start, since the hook
+ * also runs when the elector has died. */
+void own_files_begin_work(struct own_files *f, bool ends_with_hook);
 
 /* Notes the timestamp of a record that we have written, or tried to write over our own. */
 void own_files_see_own_record(struct own_files *f, int64_t renew_us);

@@ -16,6 +16,7 @@ enum { S = 1000, HEALTHY_MS = 10 * S, LONG_MS = 400 * S };
 
 static struct stage stage;
 static struct copy *const b = &stage.copies[0], *const c = &stage.copies[1], *const next = &stage.copies[2], *const a = &stage.copies[3];
+static bool has_hook;
 
 static void start(struct copy *copy, const char *name, const char *revision, const char *options)
 {
@@ -23,6 +24,7 @@ static void start(struct copy *copy, const char *name, const char *revision, con
     snprintf(words, sizeof words, "g --local-lock /unused/here --revision %s %s", revision, options);
     copy_configure(&stage, copy, name, words);
     copy->line.config.supervisor.in_application = true;
+    copy->line.config.pre_stop.action = has_hook ? VITAL_EXEC : VITAL_NONE;
     copy->line.config.rollout.drops_old_files = run_config_has_own_container(&copy->line.config);
     copy_launch(copy);
 }
@@ -67,6 +69,7 @@ static void release_good_version(void)
 static int close_stage(void **state)
 {
     (void)state;
+    has_hook = false;
     stage_close(&stage);
     return 0;
 }
@@ -192,6 +195,37 @@ static void only_a_single_converted_worker_has_its_own_container(void **state)
     assert_true(command_line_read(&line, "g --revision r")); /* no kubelet need start it again */
     assert_false(run_config_has_own_container(&line.config));
     command_line_free(&line);
+}
+
+/* ---- with a preStop hook ---- */
+
+static void after_a_broken_release_a_standby_leads_and_not_the_drained_container(void **state)
+{
+    (void)state;
+    has_hook = true;
+    begin(READINESS, READINESS);
+    next->program.exits = true;
+    start(next, "next", "two", READINESS);
+    stage_run(&stage, 2 * HEALTHY_MS);
+    assert_true(next->keeper.starts == 1 && works(b));
+    assert_true(a->keeper.hooks == 1 && a->keeper.starts == 1 && has_restarted(a));
+}
+
+static void after_an_outage_the_only_pod_needs_a_new_container(void **state)
+{
+    static const char *const options[] = { "", "--slots 1", "--warm" };
+    for (size_t i = 0; i < sizeof options / sizeof *options; i++) {
+        if (i > 0)
+            close_stage(state);
+        has_hook = true;
+        begin(options[i], options[i]);
+        copy_kill(b);
+        stage_hang(&stage, true);
+        stage_run(&stage, 100 * S);
+        stage_hang(&stage, false);
+        stage_run(&stage, 100 * S);
+        STAGE_EXPECT(&stage, has_restarted(a) && a->keeper.starts == 1 && a->keeper.term == 1);
+    }
 }
 
 /* ---- what the next container knows ---- */
@@ -375,6 +409,8 @@ int main(void)
         STORY(behind_another_revision_it_restarts_only_before_it_would_lead),
         STORY(only_the_next_container_accepts_an_offer),
         cmocka_unit_test(only_a_single_converted_worker_has_its_own_container),
+        STORY(after_a_broken_release_a_standby_leads_and_not_the_drained_container),
+        STORY(after_an_outage_the_only_pod_needs_a_new_container),
         STORY(the_restart_does_not_undo_a_transfer),
         STORY(without_a_local_lock_a_priority_postpones_the_restart),
         STORY(a_failing_check_postpones_the_restart),
