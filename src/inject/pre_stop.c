@@ -73,11 +73,13 @@ void inject_pass_pre_stop(struct inject *j)
     if (!text || !was_passed) /* a new one must follow the variable to which it refers */
         tree_remove(env, HOOK_VARIABLE);
     if (!text && has_effect(hook))
-        inject_warn(j, INJECT_LOSS, "handovers skip the preStop hook, since it is too long or names a port that its container lacks");
+        inject_warn(j, INJECT_LOSS,
+                    "handovers and outages skip the preStop hook, since it is too long or names a port that its container lacks");
     if (!text)
         return;
 
     json_object_del(tree_put(j->container, "env", json_pack("{ss so}", "name", HOOK_VARIABLE, "value", text)), "valueFrom");
     if (!was_passed)
-        inject_warn(j, INJECT_RISK, "the preStop hook also runs in each handover, and when a standby ends: let it not wait for the worker");
+        inject_warn(j, INJECT_RISK,
+                    "the preStop hook also runs in each handover and API outage, and when a standby ends: let it not wait for the worker");
 }

@@ -261,6 +261,7 @@ static int read_election(const leasehold_options *o, bool advises, struct electi
 {
     struct election_settings s = fitted(o);
     s.stop_renewal_ns = time_max(o->traits.kills_work ? o->traits.drain_ns : s.stop_renewal_ns, options_number(o, SETTING_STOP_TIMEOUT));
+    s.stop_renewal_ns = stop_time_with_hook(o, s.stop_renewal_ns);
     if (priority_read(options_value(o, SETTING_PRIORITY), options_value(o, SETTING_PLACE), &s.priority, message) < 0)
         return LEASEHOLD_ERR_SETTINGS;
 

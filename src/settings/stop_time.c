@@ -16,6 +16,11 @@ bool stop_time_peers_limit_lease(const leasehold_options *o)
     return options_dialect(o)->shared || options_number(o, SETTING_PEER_LEASE) > 0;
 }
 
+int64_t stop_time_with_hook(const leasehold_options *o, int64_t ns)
+{
+    return o->traits.has_hook ? time_sum(ns, ns) : ns;
+}
+
 static bool is_exempt(const leasehold_options *o)
 {
     return o->traits.keeps_lease || stop_time_peers_limit_lease(o);
@@ -51,7 +56,7 @@ struct election_settings stop_time_fit(const leasehold_options *o, const struct 
         return s;
 
     int64_t chosen_ns = options_number(o, SETTING_STOP_TIMEOUT);
-    int64_t wanted_ns = chosen_ns > 0 ? chosen_ns : time_min(o->traits.drain_ns, RESERVE_MAX_NS);
+    int64_t wanted_ns = chosen_ns > 0 ? chosen_ns : time_min(stop_time_with_hook(o, o->traits.drain_ns), RESERVE_MAX_NS);
     int64_t term_ns = election_settings_term_ns(usual);
     grow_until_kill(term_ns + wanted_ns, &s);
 
@@ -100,6 +105,10 @@ void stop_time_failover_text(const leasehold_options *o, const struct election_s
     if (s->grown_lease_ns == 0)
         return;
     append_text(ret, MESSAGE_MAX, ", since the worker gets %s to stop in an API outage", stop);
+    if (o->traits.has_hook && !o->values[SETTING_STOP_TIMEOUT].text) {
+        setting_duration_text(time_min(left_ns(s) - stop_ns, stop_ns) / NS_PER_S * NS_PER_S, stop);
+        append_text(ret, MESSAGE_MAX, ", after %s for its preStop hook", stop);
+    }
     if (advises)
         append_text(ret, MESSAGE_MAX, "; --stop-timeout=%ds shortens it to %s, but an outage then kills a worker that needs longer to stop",
                     ELECTION_STOP_TIMEOUT_USUAL_S, usual);

@@ -15,13 +15,16 @@ enum { STOP_TIME_RESERVE_MAX_S = 280 };
 /* True if other electors may judge our record by their own lease duration, and would not wait for a longer one. */
 bool stop_time_peers_limit_lease(const leasehold_options *o);
 
+/* Returns how long a stop lasts in which the work has `ns`. A preStop hook has as long before it. */
+int64_t stop_time_with_hook(const leasehold_options *o, int64_t ns);
+
 /* `s` has the durations that follow from `o` with the lease of the table of settings. Returns the shortest lease from that one on in which
  * a chosen renew-deadline leaves the work its usual time to stop. If the lease must not grow that far, the result can be invalid. */
 int64_t stop_time_lease_for_deadline(const leasehold_options *o, const struct election_settings *s);
 
 /* `usual` has the valid durations that follow from `o` without stop-timeout. Returns them with the shortest lease that leaves the work its
- * time to stop after a term of the same length. That time is stop-timeout, or else traits.drain_ns. If the lease cannot grow that far,
- * stop-timeout shortens the term, so the result can be invalid. If the lease need not or must not grow, returns `usual`. */
+ * time to stop after a term of the same length. That time is stop-timeout, or else traits.drain_ns with the hook. If the lease cannot grow
+ * that far, stop-timeout shortens the term, so the result can be invalid. If the lease need not or must not grow, returns `usual`. */
 struct election_settings stop_time_fit(const leasehold_options *o, const struct election_settings *usual);
 
 /* The following functions take the result of options_election() for `o`, and write a message without its full stop. */

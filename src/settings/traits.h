@@ -20,6 +20,7 @@ struct program_traits {
     bool drains_with_label;    /* its Pod keeps the label during a requested stop, since no other Pod could serve meanwhile */
     bool unready_if_stranded;  /* a former leader that a lock or its label still names is not ready */
     bool keeps_lease;          /* its default lease never grows with the time to stop */
+    bool has_hook;             /* a preStop hook precedes each stop of its work, and needs as long as the work */
     int64_t drain_ns;          /* its work gets this long in a planned stop, and needs as long in an outage; see stop_time.h */
     int64_t cleanup_ns;        /* what it does after the work takes up to this time, and must end before the lease expires */
     int64_t long_lease_max_ns; /* as in struct election_settings */

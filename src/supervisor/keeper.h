@@ -73,7 +73,7 @@ struct keeper_term {
     bool is_cut_off;               /* a job was stopped before its end, so its status 0 is no success */
     enum supervisor_reason reason; /* from the elector's newest STOP or MUST_KILL */
     struct stop_facts stop;
-    bool withholds_signal; /* the stop signal is due, but would only kill a CMD that is starting */
+    bool withholds_signal; /* the stop signal is due, but the hook runs, or it would only kill a CMD that is starting */
     int64_t signalled_at;  /* when CMD got the stop signal; 0: not yet */
     unsigned looks;        /* at the leftovers that wait */
     bool is_hurried;       /* a reason to stop has come while a job's background processes finish */
@@ -178,11 +178,11 @@ void keeper_signal_cmd(struct keeper *k, int signal);
 /* Returns the stop signal that CMD would get now. */
 int keeper_stop_signal(const struct keeper *k);
 
-/* True if CMD is starting, and would only die of the signal. False after a loss, which leaves no time to wait. */
+/* True if CMD is starting, and would only die of the signal. False unless the stop is planned. */
 bool keeper_signal_cuts_start(const struct keeper *k, int signal, int64_t now);
 
-/* Sends the stop signal that was withheld, and begins another grace period. */
-void keeper_end_withholding(struct keeper *k, int64_t now);
+/* Sends a stop signal that was withheld, if it need wait no longer. */
+void keeper_follow_withheld_signal(struct keeper *k, int64_t now);
 
 /* Call this after each step that has added a cause to the stop. */
 void keeper_background_on_cause(struct keeper *k, enum stop_cause cause);

@@ -10,7 +10,7 @@ bool keeper_signal_cuts_start(const struct keeper *k, int signal, int64_t now)
 {
     bool has_turn = !atomic_load(&k->shared->board->prepares) && !k->term.awaits_read;
     bool is_starting = k->term.executed && k->cmd.alive && has_turn && now < k->term.starts_until;
-    if (!is_starting || k->term.lost || signal == SIGKILL)
+    if (!is_starting || k->term.lost || !stop_is_planned(&k->term.stop) || signal == SIGKILL)
         return false;
 
     return !listening_ignores(k->proc_fd, k->cmd.pid, signal) && !listening_for(k->proc_fd, k->cmd.pid, signal);

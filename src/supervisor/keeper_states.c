@@ -12,7 +12,6 @@ enum {
     STARTING = 1 << KEEPER_STARTING,
     RUNNING = 1 << KEEPER_RUNNING,
     PAUSED = 1 << KEEPER_PAUSED,
-    HOOKING = 1 << KEEPER_HOOKING,
     LOSING = 1 << KEEPER_LOSING,
     KILLING = 1 << KEEPER_KILLING,
     DRAINING = 1 << KEEPER_DRAINING,
@@ -22,7 +21,7 @@ enum {
     RELEASING = 1 << KEEPER_RELEASING,
 
     WORKING = STARTING | RUNNING,
-    ENDING_TERM = HOOKING | LOSING | KILLING | CLEANING,
+    ENDING_TERM = LOSING | KILLING | CLEANING,
     ENDING_RUN = DRAINING | KILLING_LAST | CLEANING_LAST,
 };
 
@@ -43,7 +42,6 @@ enum {
     SEND_PAUSED = KEEPER_SEND_PAUSED,
     GRACE_PAUSE = KEEPER_GRACE_PAUSE,
     CLEAN_UP = KEEPER_CLEAN_UP,
-    RUN_HOOK = KEEPER_RUN_HOOK,
 };
 enum {
     ENDED = SUPERVISOR_ENDED,
@@ -171,23 +169,6 @@ static const struct rule rules[] = {
     ON(FROZEN,         PAUSED,                               SAME,          SEND_PAUSED | GRACE_PAUSE,              0,       0),
     ON(NOT_FROZEN,     PAUSED,                               LOSING,        SIGNAL_CMD,                             STOPPED, 0),
     ON(RESUME,         PAUSED,                               RUNNING,       THAW,                                   0,       0),
-
-    /* The preStop hook shares the grace period with CMD. Each other reason to stop sends the stop signal without waiting for the hook. */
-    ON(HOOK_DUE,       RUNNING,                              HOOKING,       RUN_HOOK,                               STOPPED, 0),
-    ON(HOOK_OVER,      HOOKING,                              LOSING,        SIGNAL_CMD,                             0,       0),
-    ON(CMD_EXITED,     HOOKING,                              LOSING,        SIGNAL_REST,                            0,       0),
-    ON(CLEANUP_DUE,    HOOKING,                              CLEANING,      CLEAN_UP,                               0,       0),
-    ON(LOSS,           HOOKING,                              LOSING,        SIGNAL_CMD,                             0,       0),
-    ON(TERM_OVER,      HOOKING,                              LOSING,        SIGNAL_CMD,                             0,       0),
-    ON(PAUSE,          HOOKING,                              LOSING,        SIGNAL_CMD,                             0,       0),
-    ON(MUST_KILL,      HOOKING,                              KILLING,       SWEEP,                                  KILLED,  0),
-    ON(GRACE_OVER,     HOOKING,                              KILLING,       SWEEP,                                  KILLED,  0),
-    ON(KILL_AT,        HOOKING,                              KILLING,       SWEEP,                                  KILLED,  0),
-    ON(ASKED,          HOOKING,                              DRAINING,      SEND_ASKED | SIGNAL_CMD,                0,       OF_CMD),
-    ON(ASKED_AGAIN,    HOOKING,                              KILLING_LAST,  SEND_ASKED | SWEEP,                     KILLED,  OF_CMD),
-    ON(ELECTOR_DONE,   HOOKING,                              DRAINING,      SIGNAL_CMD,                             0,       OF_ELECTOR),
-    ON(ELECTOR_LOST,   HOOKING,                              DRAINING,      SIGNAL_CMD,                             0,       AGAIN),
-    ON(PARENT_LOST,    HOOKING,                              KILLING_LAST,  SWEEP,                                  KILLED,  OF_CMD),
 };
 /* clang-format on */
 
@@ -227,7 +208,6 @@ static enum stop_cause cause_of(enum keeper_event event, enum supervisor_reason 
     case KEEPER_ASKED:
         return STOP_BY_TERM;
     case KEEPER_REQUEST:
-    case KEEPER_HOOK_DUE:
         return has_failed ? STOP_BY_FAILURE : STOP_BY_HANDOVER;
     case KEEPER_LOSS:
     case KEEPER_TERM_OVER:
@@ -277,7 +257,7 @@ bool keeper_states_has_deadline(enum keeper_state state)
 
 bool keeper_states_is_stopping(enum keeper_state state)
 {
-    return state == KEEPER_HOOKING || state == KEEPER_LOSING || state == KEEPER_DRAINING;
+    return state == KEEPER_LOSING || state == KEEPER_DRAINING;
 }
 
 bool keeper_states_is_cleaning(enum keeper_state state)

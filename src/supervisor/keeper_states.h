@@ -13,7 +13,6 @@ enum keeper_state {
     KEEPER_STARTING,      /* CMD's process exists, but its exec is not confirmed yet */
     KEEPER_RUNNING,       /* CMD runs */
     KEEPER_PAUSED,        /* the work is frozen, or is being frozen at this moment; the elector tries to renew the lease */
-    KEEPER_HOOKING,       /* the preStop hook runs beside CMD, which has not got the stop signal yet; then as LOSING */
     KEEPER_LOSING,        /* work was asked to stop; a later term may start new work */
     KEEPER_KILLING,       /* work is sent SIGKILL until nothing is left; a later term may start new work */
     KEEPER_DRAINING,      /* work was asked to stop, or CMD has ended and its descendants were asked; then the run ends */
@@ -49,14 +48,12 @@ enum keeper_event {
     KEEPER_FROZEN,         /* the whole work is frozen */
     KEEPER_NOT_FROZEN,     /* it cannot be frozen */
     KEEPER_RESUME,         /* the lease is renewed, and the kernel's timer is armed again */
-    KEEPER_HOOK_DUE,       /* the elector asks to run the preStop hook, and then to stop the work */
-    KEEPER_HOOK_OVER,      /* the hook has ended, or its time is over */
     KEEPER_EVENTS
 };
 
 enum keeper_order {
     KEEPER_FORK = 1 << 0,          /* arm the kernel timer, start CMD */
-    KEEPER_SIGNAL_CMD = 1 << 1,    /* send the stop signal to CMD, with --signal-group to its process group */
+    KEEPER_SIGNAL_CMD = 1 << 1,    /* run the preStop hook, and then send the stop signal to CMD or its process group */
     KEEPER_SIGNAL_REST = 1 << 2,   /* ask the descendants that are left to stop, see leftovers.h */
     KEEPER_SWEEP = 1 << 3,         /* send SIGKILL to the whole tree, repeatedly until it is gone */
     KEEPER_GRACE_RELEASE = 1 << 4, /* the elector has release_timeout to release the lease */
@@ -70,7 +67,6 @@ enum keeper_order {
     KEEPER_SEND_PAUSED = 1 << 12, /* send WORK_PAUSED */
     KEEPER_GRACE_PAUSE = 1 << 13, /* the grace period is pause_limit */
     KEEPER_CLEAN_UP = 1 << 14,    /* start the command of --cleanup; the grace period is cleanup_timeout */
-    KEEPER_RUN_HOOK = 1 << 15,    /* start the preStop hook, which may use the whole grace period */
 };
 
 /* Why the run ends; determines the exit code of `run`. */

@@ -11,7 +11,6 @@
  *                              after NOT_STARTED_LATE)              nothing
  *   stop_work by request       STOP, SUPERVISOR_STOP_REQUEST;       WORK_STOPPED, when the whole tree is gone
  *                              nothing after a STOP_ASKED
- *   the same with a hook       STOP with runs_hook                  the same
  *   stop_work after a loss     STOP, SUPERVISOR_STOP_LOSS           WORK_STOPPED, when the whole tree is gone
  *   the same with --on-outage=pause
  *                              PAUSE                                WORK_PAUSED, or WORK_STOPPED if the work cannot be frozen
@@ -141,7 +140,6 @@ struct supervisor_message {
     uint32_t run_ends;             /* with WORK_STOPPED: 1 if the keeper will start no more work */
     uint32_t is_unfinished;        /* 1 if status 0 is no success of a job: with CMD_EXITED not yet, with WORK_STOPPED for good */
     uint32_t reason;               /* enum supervisor_reason, with STOP and MUST_KILL */
-    uint32_t runs_hook;            /* with STOP: 1 if the preStop hook runs before the stop signal, within the grace period */
     uint32_t has_stood_by;         /* with START and TURN: 1 if this candidate has seen other candidates lead in its place */
     struct supervisor_start start; /* with START */
 };

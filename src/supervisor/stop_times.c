@@ -18,6 +18,10 @@
 /* The time to stop. */
 enum period { DRAIN, PROBE_GRACE, OUTAGE, OUTAGE_OR_DRAIN, OUTAGE_IF_LEADING, AFTER_CRASH };
 
+/* The time of the preStop hook. Usually the stop signal begins the time to stop anew, since the hook may have waited for something that
+ * only the end of its Pod brings. A failed worker delays the failover, so it shares one period with its hook, as under the kubelet. */
+enum hook { NO_HOOK, OWN_TIME, SHARED_TIME };
+
 /* How long a job's background processes may still finish. */
 enum finish { NO_LONGER, FOR_DRAIN, HALFWAY_TO_KILL, UNTIL_DRAIN_ENDS, BY_SCHEDULE };
 
@@ -25,16 +29,17 @@ enum finish { NO_LONGER, FOR_DRAIN, HALFWAY_TO_KILL, UNTIL_DRAIN_ENDS, BY_SCHEDU
 static const struct row {
     bool is_planned;
     enum period period;
+    enum hook hook;
     enum finish finish;
 } rows[STOP_CAUSES] = {
-    /* cause                     planned  time to stop       background processes */
-    [STOP_BY_TERM]           = { true,    DRAIN,             NO_LONGER },
-    [STOP_BY_HANDOVER]       = { true,    DRAIN,             FOR_DRAIN },
-    [STOP_BY_FAILURE]        = { true,    PROBE_GRACE,       FOR_DRAIN },
-    [STOP_BY_OUTAGE]         = { false,   OUTAGE,            HALFWAY_TO_KILL },
-    [STOP_BY_RENEWED_OUTAGE] = { false,   OUTAGE_OR_DRAIN,   UNTIL_DRAIN_ENDS },
-    [STOP_BY_ELECTOR_END]    = { false,   OUTAGE_IF_LEADING, NO_LONGER },
-    [STOP_BY_EXIT]           = { false,   AFTER_CRASH,       BY_SCHEDULE },
+    /* cause                     planned  time to stop       hook         background processes */
+    [STOP_BY_TERM]           = { true,    DRAIN,             NO_HOOK,     NO_LONGER },
+    [STOP_BY_HANDOVER]       = { true,    DRAIN,             OWN_TIME,    FOR_DRAIN },
+    [STOP_BY_FAILURE]        = { true,    PROBE_GRACE,       SHARED_TIME, FOR_DRAIN },
+    [STOP_BY_OUTAGE]         = { false,   OUTAGE,            OWN_TIME,    HALFWAY_TO_KILL },
+    [STOP_BY_RENEWED_OUTAGE] = { false,   OUTAGE_OR_DRAIN,   OWN_TIME,    UNTIL_DRAIN_ENDS },
+    [STOP_BY_ELECTOR_END]    = { false,   OUTAGE_IF_LEADING, OWN_TIME,    NO_LONGER },
+    [STOP_BY_EXIT]           = { false,   AFTER_CRASH,       NO_HOOK,     BY_SCHEDULE },
 };
 /* clang-format on */
 
@@ -65,6 +70,11 @@ bool stop_is_planned(const struct stop_facts *f)
         if (f->came_at[cause] != 0 && !rows[cause].is_planned)
             return false;
     return true;
+}
+
+bool stop_runs_hook(const struct stop_facts *f)
+{
+    return rows[f->first].hook != NO_HOOK && !f->awaits_turn;
 }
 
 bool stop_outlasts_term(const struct stop_facts *f)
@@ -103,12 +113,13 @@ static bool limits_time(const struct stop_facts *f, enum stop_cause cause)
     return cause == f->first || has_own_grace || !rows[cause].is_planned;
 }
 
-/* A signal that was withheld begins the time anew. */
+/* A signal that was withheld begins the time anew, unless hook and worker share it. */
 static int64_t period_end(const struct supervisor_options *o, const struct stop_facts *f, enum stop_cause cause)
 {
-    int64_t end = time_sum(time_max(f->came_at[cause], f->withheld_until), period_ns(o, f, cause));
-    bool follows_hook = rows[cause].is_planned && f->hook_over_at != 0 && f->withheld_until == 0;
-    return follows_hook ? time_max(end, f->hook_over_at + SUPERVISOR_AFTER_HOOK_NS) : end;
+    int64_t at = f->came_at[cause], ns = period_ns(o, f, cause);
+    if (rows[cause].hook == SHARED_TIME && f->hook_began_at != 0 && f->withheld_until != 0)
+        return time_max(time_sum(at, ns), f->withheld_until + SUPERVISOR_AFTER_HOOK_NS);
+    return time_sum(time_max(at, f->withheld_until), ns);
 }
 
 static int64_t earliest_period_end(const struct supervisor_options *o, const struct stop_facts *f)
@@ -120,13 +131,22 @@ static int64_t earliest_period_end(const struct supervisor_options *o, const str
     return end;
 }
 
-/* With --on-outage=pause, stop_at leaves only the time to freeze. But work that is about to stop is not frozen, and needs its time. */
+static int64_t halfway_to_kill(int64_t from, int64_t kill_at)
+{
+    return from + time_max(kill_at - SUPERVISOR_KILL_LEAD_NS - from, 0) / 2;
+}
+
+/* When the lease runs out, the worker keeps its time, and the hook gets what remains. */
 static int64_t hook_until(const struct supervisor_options *o, const struct stop_facts *f, int64_t kill_at)
 {
-    int64_t until = earliest_period_end(o, f);
+    if (f->hook_began_at == 0)
+        return 0;
+
+    int64_t share_end = time_min(f->hook_began_at + o->hook_share_ns, halfway_to_kill(f->hook_began_at, kill_at));
+    int64_t until = time_min(earliest_period_end(o, f), time_max(kill_at - o->after_hook_ns, share_end));
     if (f->hook_ended_at != 0)
         until = time_min(until, f->hook_ended_at + SUPERVISOR_HOOK_GAP_NS);
-    return o->pause ? time_min(until, kill_at - o->stop_timeout_ns) : until;
+    return f->hook_cut_at != 0 ? time_min(until, f->hook_cut_at) : until;
 }
 
 /* ---- a job's background processes ---- */
@@ -140,11 +160,6 @@ static int64_t scheduled_ns(const struct supervisor_options *o, const struct sto
 
     int64_t until_next_run = o->interval_ns - (f->ended_at - f->run_began_at) % o->interval_ns;
     return time_min(until_next_run / 2, BACKGROUND_MAX_NS);
-}
-
-static int64_t halfway_to_kill(int64_t from, int64_t kill_at)
-{
-    return from + time_max(kill_at - SUPERVISOR_KILL_LEAD_NS - from, 0) / 2;
 }
 
 /* Only an outage can leave less than the stop timeout. */

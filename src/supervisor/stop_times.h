@@ -30,8 +30,9 @@ struct stop_facts {
     /* CMD. */
     bool awaits_turn;       /* with --warm: it runs on standby */
     int64_t probe_grace_ns; /* of the probe that has failed; 0: it has none of its own */
-    int64_t hook_ended_at;  /* the process of the preStop hook has ended */
-    int64_t hook_over_at;   /* CMD has ceased to wait for the hook */
+    int64_t hook_began_at;  /* the preStop hook */
+    int64_t hook_ended_at;
+    int64_t hook_cut_at;    /* the kubelet's time for the hook is over */
     int64_t withheld_until; /* the stop signal was withheld, and was sent at this time */
 
     /* The processes that it has left behind. */
@@ -45,7 +46,7 @@ struct stop_facts {
 
 /* INT64_MAX: never, or not known yet. */
 struct stop_times {
-    int64_t hook_until;  /* CMD waits no longer for the preStop hook */
+    int64_t hook_until;  /* the stop signal waits no longer for the preStop hook; 0: none has begun */
     int64_t signal_by;   /* a withheld stop signal is sent */
     int64_t children_at; /* the children of a program that is left get their signal (waiting.h) */
     int64_t filters_at;  /* the same for filters */
@@ -61,6 +62,9 @@ void stop_note_renewal(struct stop_facts *f, int64_t kill_at);
 
 /* True while only planned causes have come. Only such a stop withholds the signal of a CMD that is starting. */
 bool stop_is_planned(const struct stop_facts *f);
+
+/* True if the preStop hook precedes the stop signal. */
+bool stop_runs_hook(const struct stop_facts *f);
 
 /* True if the term has ended before the work, so that stop_at has no meaning any more. */
 bool stop_outlasts_term(const struct stop_facts *f);

@@ -45,7 +45,7 @@ enum { TURN_VARIABLES_MAX = 4096 };
 
 /* From the end of the preStop hook to the stop signal. A signal that the hook has sent to the reaper must reach CMD first. */
 #define SUPERVISOR_HOOK_GAP_NS (50 * NS_PER_MS)
-/* The time to stop after a hook that has used up the grace period. The kubelet gives the same. */
+/* The time to stop for a failed worker whose hook has used up the grace period. The kubelet gives the same. */
 #define SUPERVISOR_AFTER_HOOK_NS (2 * NS_PER_S)
 
 struct supervisor_options {
@@ -74,7 +74,9 @@ struct supervisor_options {
     bool cleans_as_leader;      /* the first cleanup waits for START: until then, another run may work on this machine */
     char *const *cleanup;       /* --cleanup: a program and its arguments, then NULL; it runs after the work. NULL: none */
     int64_t cleanup_timeout_ns; /* --cleanup-timeout. kill_at must leave so much time before the lease expires */
-    char *const *hook;          /* the preStop hook: a program and its arguments, then NULL. See `runs_hook` in message.h */
+    char *const *hook;          /* the preStop hook: a program and its arguments, then NULL. It precedes the stop signal */
+    int64_t after_hook_ns;      /* so long before kill_at, CMD gets the stop signal although the hook still runs, */
+    int64_t hook_share_ns;      /* unless the hook has had less than this, and less than half of the time until kill_at */
     char *hook_variable;        /* NAME=VALUE, which only the hook gets */
     int64_t restart_pause_ns;   /* pause before keeper and elector are restarted; doubles with each restart, up to 16 times this */
     /* Returns a descriptor for keeper, elector and CMD to inherit, or -1 for none. The reaper calls this function with `user` of

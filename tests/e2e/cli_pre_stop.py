@@ -70,7 +70,7 @@ def test_a_command_is_passed_literally(hook):
 
     again = call(IMAGE, text=done.stdout)
     assert again.stdout == done.stdout
-    assert "preStop" not in again.stderr
+    assert "in each handover" not in again.stderr
 
 
 def test_a_request_gets_the_address_of_the_pod_and_the_number_of_its_port():
@@ -84,7 +84,7 @@ def test_a_request_gets_the_address_of_the_pod_and_the_number_of_its_port():
 def test_a_hook_that_cannot_be_passed_is_only_warned_of(hook):
     done = call(IMAGE, text=with_hook(hook))
     assert (done.returncode, passed(done.stdout)) == (0, None)
-    assert "handovers skip the preStop hook" in done.stderr
+    assert "handovers and outages skip the preStop hook" in done.stderr
 
 
 def test_a_second_pass_follows_the_hook():
@@ -98,6 +98,13 @@ def test_a_second_pass_adds_the_variable_and_says_so():
     done = call(IMAGE, text=inject(text=with_hook(command("sleep"))).replace("- sleep\n", "- save\n"))
     assert passed(done.stdout) == {"exec": {"command": ["save"]}}
     assert "in each handover" in done.stderr
+
+
+@pytest.mark.parametrize(("grace_s", "words"), [(30, "takes 1m13s, since the worker gets 30s to stop in an API outage, after 30s for its preStop hook"),
+                                                (200, "takes 4m57s, since the worker gets 3m20s to stop in an API outage, after 1m20s for")])
+def test_the_failover_has_time_for_the_hook(grace_s, words):
+    done = call(IMAGE, "--replicas=3", text=beside_hook(command("save"), terminationGracePeriodSeconds=grace_s)[0])
+    assert done.returncode == 0 and words in done.stderr, done.stderr
 
 
 def beside_hook(hook, container=None, **pod):
@@ -206,7 +213,7 @@ class Hook(Workers):
         self.assertEqual(self.lines("its").count("LEASEHOLD_GROUP=g"), 1)
         self.assertEqual([line for line in self.lines("variables") + self.lines("its") if VARIABLE in line], [])
         self.assertEqual(self.lines("stdout"), [])
-        self.assertRegex(self.said(), "(?s)running the preStop hook.*stopping the worker: leadership is handed over")
+        self.assertRegex(self.said(), "(?s)stopping the worker: leadership is handed over.*running the preStop hook")
 
     def test_term_runs_no_hook(self):
         self.lead(script("echo hook >>log"))
@@ -236,7 +243,7 @@ class Hook(Workers):
     def test_a_bad_variable_does_not_keep_the_worker_from_starting(self):
         self.lead({"tcpSocket": {"port": 1}})
         self.assertEqual(self.hand_over(), ["TERM"])
-        self.assertIn("handovers skip the preStop hook", self.said())
+        self.assertIn("handovers and outages skip the preStop hook", self.said())
 
     def test_an_empty_variable_is_no_hook(self):
         self.lead("")
@@ -244,7 +251,7 @@ class Hook(Workers):
         self.assertNotIn("preStop", self.said())
 
     def test_doctor_warns(self):
-        for text, words in (("{", "handovers skip the preStop hook"), (json.dumps(command("no-such-program")), "the preStop hook would fail")):
+        for text, words in (("{", "handovers and outages skip the preStop hook"), (json.dumps(command("no-such-program")), "the preStop hook would fail")):
             self.lead(text)
             self.assertRegex(self.leasehold("doctor", "--pid", self.process.pid).stdout, f"warn .*{words}")
             self.process.terminate()

@@ -295,7 +295,6 @@ static struct supervisor_message parse(char *text)
         m.reason = SUPERVISOR_REASON_PROBE_FAILED;
         m.grace_ns = PROBE_GRACE_S * NS_PER_S;
     }
-    m.runs_hook = word("hook=") && m.stop == SUPERVISOR_STOP_REQUEST;
     m.term = strtoull(at, &at, 10);
     m.kill_at_boot_ns = strtoll(at, &at, 10);
     m.stop_at_boot_ns = strtoll(at, &at, 10);
@@ -362,6 +361,7 @@ static struct supervisor_options options_for(char **command, const char *path)
         hook[2] = word("hook=");
         options.hook = hook;
         options.hook_variable = hook_variable;
+        options.after_hook_ns = options.stop_timeout_ns;
     }
     if (word("cleanup=")) {
         cleanup[2] = word("cleanup=");

@@ -141,10 +141,46 @@ def test_the_hook_counts_against_the_first_period():
     with starting("hook=echo hooking; exec sleep 600") as run:
         run.send("handover")
         run.wait("the hook", lambda: "hooking" in run.log())
-        run.move_to(run.now + DRAIN_TIMEOUT)
         run.hears("withheld")
-        assert_signal_comes_at(run, run.now + 2 * S)
+        assert_signal_comes_at(run, run.now + DRAIN_TIMEOUT)
         assert_dies_at(run, run.now + DRAIN_TIMEOUT)
+
+
+HANGING_HOOK = "hook=trap '' TERM; echo $$ >hook; echo hooking; exec sleep 600"
+
+
+@pytest.mark.parametrize("cause", ["loss", "end_of_term", "dead_elector"])
+def test_the_hook_precedes_an_unplanned_signal(cause):
+    with starting(HANGING_HOOK, stop_at=cause == "end_of_term" and S) as run:
+        if cause == "loss":
+            run.send("loss")
+        elif cause == "end_of_term":
+            run.move_to(run.now + S)
+        else:
+            run.kill("elector")
+        run.wait("the hook", lambda: "hooking" in run.log())
+        assert is_alive(run.cmd), "the signal has come before the hook"
+        run.move_to(run.now + STOP_TIMEOUT)
+        run.wait("the death of CMD", lambda: not is_alive(run.cmd))
+
+
+def test_term_ends_the_wait_for_the_hook():
+    with starting(HANGING_HOOK, before="trap 'echo got TERM' TERM; ") as run:
+        run.send("handover")
+        run.wait("the hook", lambda: "hooking" in run.log())
+        run.signal_run(signal.SIGTERM)
+        run.wait("the signal", lambda: "got TERM" in run.log())
+
+
+def test_worker_and_hook_end_with_the_lease():
+    with starting(HANGING_HOOK, before="trap 'echo got TERM' TERM; ", lease=10 * S) as run:
+        kill_at = run.now + 10 * S
+        run.send("handover")
+        run.wait("the hook", lambda: "hooking" in run.log())
+        run.move_to(kill_at - STOP_TIMEOUT)
+        run.wait("the signal", lambda: "got TERM" in run.log())
+        assert_dies_at(run, kill_at - 150 * MS)
+        run.wait("the death of the hook", lambda: not is_alive(int((run.folder / "hook").read_text())))
 
 
 def test_the_signal_of_a_hook_does_not_cut_the_start():

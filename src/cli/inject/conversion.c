@@ -100,6 +100,7 @@ static bool read_run(const struct call *call, struct conversion *c, struct injec
     if (is_valid) {
         a.values[FLAG_REVISION] = "any"; /* the kubelet replaces the variable */
         a.options->traits.pod = 1;       /* and sets this one */
+        a.options->traits.has_hook = inject_has_pre_stop(c->result.container);
         is_valid = flags_rules_apply(&a, print_rule, (void *)(uintptr_t)call) && read_config(call, &a, c, needs);
         flags_free(&a);
     }

@@ -184,6 +184,20 @@ static bool reserve_drain(struct run_config *c, char message[FLAGS_MESSAGE_MAX])
     return read_election(c, message);
 }
 
+/* The default lease has grown for hook and worker. Any other has only the worker's time, of which the hook may take half. */
+static void share_time_with_hook(struct run_config *c)
+{
+    struct supervisor_options *s = &c->supervisor;
+    if (s->outage_timeout_ns > 0 && c->election.grown_lease_ns > 0) {
+        s->after_hook_ns = time_min(s->drain_timeout_ns, STOP_TIME_RESERVE_MAX_S * NS_PER_S) + SUPERVISOR_KILL_LEAD_NS;
+        return;
+    }
+
+    int64_t left_ns = election_settings_kill_ns(&c->election) - election_settings_term_ns(&c->election);
+    s->after_hook_ns = time_min(left_ns, time_max(s->stop_timeout_ns, s->outage_timeout_ns));
+    s->hook_share_ns = s->after_hook_ns / 2;
+}
+
 int64_t run_config_start_limit_ns(const struct run_config *c)
 {
     /* --signal-group asks for a signal to CMD's children, too, which a plain Pod never sends. */
@@ -207,6 +221,7 @@ static void read_pre_stop(struct run_config *c)
     const char *text = getenv(PRE_STOP_VARIABLE);
     if (text && text[0] && !vital_spec_read_hook(text, &c->pre_stop, c->pre_stop_fault))
         vital_spec_free(&c->pre_stop);
+    c->options->traits.has_hook |= run_config_has_hook(c); /* `inject` sets it from the manifest */
 }
 
 /* The heirs of a job are other starts, which stay only with --rerun. flags_rules.c has the warning. */
@@ -360,6 +375,7 @@ int run_config_read(const struct arguments *a, struct run_config *ret, char mess
         return LEASEHOLD_ERR_OPTION;
     if (!reserve_drain(ret, message))
         return LEASEHOLD_ERR_SETTINGS;
+    share_time_with_hook(ret);
     if (!check_read(a, FLAG_CHECK_INTERVAL, FLAG_CHECK_FAILURES, &ret->health, message) || !read_once_every(ret, a, message))
         return LEASEHOLD_ERR_OPTION;
     ret->health.alone_ns = check_alone_ns(&ret->election);

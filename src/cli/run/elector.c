@@ -198,8 +198,6 @@ static struct supervisor_message new_stop_order(const struct elector *x, int rea
     if (x->lease_set.urgency != LEASE_SET_ON_REQUEST)
         return m;
 
-    m.runs_hook = x->config->pre_stop.action != VITAL_NONE && x->work == WORK_RUNNING;
-
     m.stop = SUPERVISOR_STOP_REQUEST;
     if (x->hangs) {
         m.reason = SUPERVISOR_REASON_CHECK_FAILED;

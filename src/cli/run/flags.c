@@ -20,8 +20,8 @@ const struct setting run_flags[FLAGS + 1] = {
     [FLAG_STOP_SIGNAL] = { "stop-signal", 0, "SIGNAL", .help = "signal that asks CMD to stop [TERM]" },
     [FLAG_GROUP] = { "signal-group", 0, NULL, .help = "send signals to CMD's whole process group, not to CMD alone" },
     [FLAG_DRAIN_TIMEOUT] = { "drain-timeout", 0, "DURATION",
-                             .help = "time for CMD to stop after TERM or INT, in a handover, or after a failed probe, including the "
-                                     "preStop hook in LEASEHOLD_PRE_STOP; also in an outage, unless --stop-timeout is set [25s]" },
+                             .help = "time for CMD to stop after TERM or INT, in a handover, or after a failed probe; also in an "
+                                     "outage, unless --stop-timeout is set; the preStop hook in LEASEHOLD_PRE_STOP gets as long [25s]" },
     [FLAG_POD_HAS_DATA] = { "pod-has-data", 0, NULL, .traits = SETTING_IS_IGNORED },
     [FLAG_ALLOW_NEW_PRIVS] = { "allow-new-privs", 0, NULL, .help = "let CMD gain privileges, as a set-user-ID program does" },
     [FLAG_RUN_AS] = { "run-as", 0, "USER[:GROUP]", .help = "run CMD as this user; Leasehold itself must run as root" },

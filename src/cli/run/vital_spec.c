@@ -199,7 +199,7 @@ bool vital_spec_read_hook(const char *text, struct vital_spec *ret, char message
     ret->text = text;
     ret->is_hook = true;
     ret->timeout_s = INT32_MAX; /* the keeper limits it to the grace period */
-    return read_hook(ret, why) || flags_error(message, "handovers skip the preStop hook in " PRE_STOP_VARIABLE ": %s", why);
+    return read_hook(ret, why) || flags_error(message, "handovers and outages skip the preStop hook in " PRE_STOP_VARIABLE ": %s", why);
 }
 
 void vital_spec_free(struct vital_spec *s)

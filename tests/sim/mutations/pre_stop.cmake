@@ -1,6 +1,8 @@
 # The preStop hook.
 trace_mutation(hook_never_runs run pre_stop)
-trace_mutation(hook_runs_after_loss run pre_stop)
+trace_mutation(hook_skipped_in_outage run pre_stop)
+trace_mutation(hook_not_in_lease run pre_stop)
+trace_mutation(hook_outlasts_renewals run pre_stop)
 trace_mutation(hook_has_own_grace run pre_stop)
 trace_mutation(hook_leaves_no_time run pre_stop)
 trace_mutation(hook_delays_end_of_term run pre_stop)

@@ -219,6 +219,7 @@ void copy_launch(struct copy *c)
         c->places[config->group_count] = server_place(c->elector.base_group);
 
     fake_keeper_open(&c->keeper, &config->supervisor, config->cleanup != NULL, &c->program);
+    c->keeper.has_hook = run_config_has_hook(config);
     fake_keeper_advance(&c->keeper, now.boot_ns);
     c->health = config->health;
     c->open_starts = 0;

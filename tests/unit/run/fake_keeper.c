@@ -158,8 +158,46 @@ static void run_hook(struct fake_keeper *k)
     int64_t end_ns = after_ms(k, k->program->hook_ms);
     k->hooks++;
     k->hook_ends_ns = end_ns;
+    k->stop.hook_began_at = k->now_ns;
     if (k->program->hook_ends_it)
         plan_end(k, end_ns, k->program->descendants_ms, 0);
+}
+
+static struct stop_times times_of(const struct fake_keeper *k)
+{
+    return stop_times_of(k->options, &k->stop, k->kill_at);
+}
+
+static void signal_cmd(struct fake_keeper *k)
+{
+    k->signals++;
+    check_reach(k);
+    plan_end(k, after_ms(k, k->process.is_executed ? k->program->stop_ms : 0), k->program->descendants_ms, SIGTERM);
+}
+
+static void begin_stop(struct fake_keeper *k)
+{
+    if (k->has_hook && k->executed && stop_runs_hook(&k->stop))
+        run_hook(k);
+    else
+        signal_cmd(k);
+}
+
+static void follow_hook(struct fake_keeper *k)
+{
+    bool awaits_hook = k->stop.hook_began_at != 0 && k->stop.withheld_until == 0;
+    if (!awaits_hook || !keeper_states_is_stopping(k->state))
+        return;
+
+    if (k->now_ns >= k->hook_ends_ns)
+        k->stop.hook_ended_at = k->hook_ends_ns;
+    bool has_cmd = k->now_ns < k->process.exit_ns;
+    if (has_cmd && k->now_ns < times_of(k).hook_until)
+        return;
+
+    k->stop.withheld_until = k->now_ns;
+    if (has_cmd)
+        signal_cmd(k);
 }
 
 static void end_term(struct fake_keeper *k)
@@ -210,19 +248,15 @@ static unsigned step(struct fake_keeper *k, enum keeper_event event)
 {
     struct keeper_cell cell = keeper_cell(k->state, event);
     stop_note_cause(&k->stop, keeper_states_cause(k->state, event, k->reason), k->now_ns);
-    if (k->state == KEEPER_HOOKING && cell.next != KEEPER_HOOKING)
-        k->stop.hook_over_at = k->now_ns;
     k->state = cell.next;
     k->outcome = keeper_states_outcome(k->outcome, cell.outcome);
     k->ending = keeper_ending(k->ending, cell.ending);
 
     if ((cell.orders & (KEEPER_SIGNAL_CMD | KEEPER_SWEEP)) && k->options->once && !k->cleans)
         k->is_cut_off = k->is_cut_off || k->lost || k->process.is_frozen;
-    if (cell.orders & KEEPER_SIGNAL_CMD) {
-        k->signals++;
-        check_reach(k);
-        plan_end(k, after_ms(k, k->process.is_executed ? k->program->stop_ms : 0), k->program->descendants_ms, SIGTERM);
-    }
+    follow_hook(k);
+    if (cell.orders & KEEPER_SIGNAL_CMD)
+        begin_stop(k);
     if (cell.orders & KEEPER_SIGNAL_REST)
         note_end_of_cmd(k);
     if (cell.orders & KEEPER_SWEEP)
@@ -239,8 +273,6 @@ static unsigned step(struct fake_keeper *k, enum keeper_event event)
         k->process.is_frozen = false;
     send_answers(k, cell.orders);
     set_grace(k, cell.orders);
-    if (cell.orders & KEEPER_RUN_HOOK)
-        run_hook(k);
 
     if (k->state == KEEPER_RELEASING && k->elector_done)
         step(k, KEEPER_ELECTOR_DONE);
@@ -315,11 +347,7 @@ static void on_stop(struct fake_keeper *k, const struct supervisor_message *m)
     if (m->grace_ns > 0)
         k->stop.probe_grace_ns = m->grace_ns;
 
-    bool runs_hook = m->runs_hook && k->state == KEEPER_RUNNING;
-    if (runs_hook)
-        step(k, KEEPER_HOOK_DUE);
-    else
-        step(k, is_loss ? KEEPER_LOSS : KEEPER_REQUEST);
+    step(k, is_loss ? KEEPER_LOSS : KEEPER_REQUEST);
 }
 
 static void on_resume(struct fake_keeper *k, const struct supervisor_message *m)
@@ -413,19 +441,11 @@ static void expire_deadlines(struct fake_keeper *k)
     }
 }
 
-static struct stop_times times_of(const struct fake_keeper *k)
-{
-    return stop_times_of(k->options, &k->stop, k->kill_at);
-}
-
 static void expire(struct fake_keeper *k)
 {
     if (keeper_states_has_deadline(k->state))
         expire_deadlines(k);
-    if (k->state == KEEPER_HOOKING && k->now_ns >= k->hook_ends_ns)
-        k->stop.hook_ended_at = k->hook_ends_ns;
-    if (k->state == KEEPER_HOOKING && k->now_ns >= times_of(k).hook_until)
-        step(k, KEEPER_HOOK_OVER);
+    follow_hook(k);
     if (k->now_ns >= (keeper_states_is_stopping(k->state) ? times_of(k).kill_by : k->grace_at)) {
         k->grace_at = INT64_MAX;
         k->lost = k->lost || k->state == KEEPER_PAUSED;
@@ -509,6 +529,8 @@ void fake_keeper_open(struct fake_keeper *k, const struct supervisor_options *op
 void fake_keeper_ask(struct fake_keeper *k)
 {
     bool again = k->asked;
+    if (k->stop.hook_began_at != 0)
+        k->stop.hook_cut_at = k->now_ns;
     k->asked = true;
     step(k, again ? KEEPER_ASKED_AGAIN : KEEPER_ASKED);
 }

@@ -47,7 +47,7 @@ struct fake_process {
 struct fake_keeper {
     const struct supervisor_options *options;
     const struct program *program;
-    bool has_cleanup;
+    bool has_cleanup, has_hook;
     struct mailbox in, out;
     int64_t opened_ns, now_ns;
 

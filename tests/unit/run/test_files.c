@@ -224,7 +224,7 @@ static void after_an_outage_the_only_pod_needs_a_new_container(void **state)
         stage_run(&stage, 100 * S);
         stage_hang(&stage, false);
         stage_run(&stage, 100 * S);
-        STAGE_EXPECT(&stage, has_restarted(a) && a->keeper.starts == 1 && a->keeper.term == 1);
+        STAGE_EXPECT(&stage, has_restarted(a) && a->keeper.hooks == 1 && a->keeper.term == 1);
     }
 }
 

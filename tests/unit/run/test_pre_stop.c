@@ -4,13 +4,14 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include <cmocka.h>
 #include <leasehold/testing.h>
 
 #include "stage.h"
 
-enum { S = 1000, AT_ONCE_MS = 3 * STAGE_STEP_MS, PATIENCE_MS = 120 * S, HOOK_MS = 3 * S, ENDLESS_MS = 1000 * S, AFTER_HOOK_MS = 2 * S };
+enum { S = 1000, AT_ONCE_MS = 3 * STAGE_STEP_MS, PATIENCE_MS = 300 * S, HOOK_MS = 3 * S, ENDLESS_MS = 1000 * S, AFTER_HOOK_MS = 2 * S };
 
 #define EXPECT(condition) STAGE_EXPECT(&stage, condition)
 #define AWAIT(condition)                                                                                                                   \
@@ -25,6 +26,7 @@ enum { S = 1000, AT_ONCE_MS = 3 * STAGE_STEP_MS, PATIENCE_MS = 120 * S, HOOK_MS 
 static struct stage stage;
 static struct copy *const a = &stage.copies[0], *const b = &stage.copies[1];
 static bool has_hook;
+static const char *times;
 
 static int open_stage(void **state)
 {
@@ -32,6 +34,7 @@ static int open_stage(void **state)
     stage = (struct stage){ .seed = 0 };
     stage_open(&stage);
     has_hook = true;
+    times = TIMES;
     return 0;
 }
 
@@ -61,9 +64,9 @@ static bool works(const struct copy *copy)
 static void start(struct copy *copy, const char *options)
 {
     char words[COMMAND_LINE_MAX];
-    snprintf(words, sizeof words, "g" TIMES " %s", options);
+    snprintf(words, sizeof words, "g%s %s", times, options);
+    assert_int_equal(setenv(PRE_STOP_VARIABLE, has_hook ? "{\"exec\":{\"command\":[\"h\"]}}" : "", 1), 0);
     copy_configure(&stage, copy, copy == a ? "a" : "b", words);
-    copy->line.config.pre_stop.action = has_hook ? VITAL_EXEC : VITAL_NONE;
     copy_launch(copy);
 }
 
@@ -116,29 +119,6 @@ static void the_kubelet_has_run_the_hook_before_its_term(void **state)
     EXPECT(a->keeper.hooks == 0 && a->keeper.signals == 1);
 }
 
-static void an_outage_runs_no_hook(void **state)
-{
-    (void)state;
-    start_two("", (struct program){ .hook_ms = HOOK_MS });
-    stage_hang(&stage, true);
-    AWAIT(!works(a));
-    EXPECT(a->keeper.hooks == 0 && a->keeper.signals == 1);
-}
-
-/* The elector knows of this loss before the keeper does. */
-static void a_loss_runs_no_hook(void **state)
-{
-    (void)state;
-    start_two("", (struct program){ .hook_ms = HOOK_MS });
-    a->is_keeper_stalled = true;
-    stage_hang(&stage, true);
-    AWAIT(a->elector.work == WORK_STOPPING);
-    struct supervisor_message m = { .kind = SUPERVISOR_MESSAGE_NONE };
-    while (mailbox_take(&a->keeper.in, &m) && m.kind != SUPERVISOR_STOP)
-        ;
-    EXPECT(m.kind == SUPERVISOR_STOP && !m.runs_hook);
-}
-
 static void a_program_on_standby_gets_no_hook(void **state)
 {
     (void)state;
@@ -148,7 +128,20 @@ static void a_program_on_standby_gets_no_hook(void **state)
     EXPECT(b->keeper.hooks == 0);
 }
 
-/* ---- the causes of a planned stop ---- */
+/* ---- the causes of a stop ---- */
+
+static void it_runs_in_an_outage(void **state)
+{
+    (void)state;
+    for (int is_elector_stalled = 0; is_elector_stalled < 2; is_elector_stalled++) {
+        begin_anew();
+        times = "";
+        start_two("", (struct program){ .hook_ms = HOOK_MS });
+        a->is_cut_from_server = true;
+        a->is_elector_stalled = is_elector_stalled;
+        expect_hook_and_then_signal();
+    }
+}
 
 static void it_runs_before_a_transfer(void **state)
 {
@@ -229,28 +222,28 @@ static void it_runs_in_each_term(void **state)
 static void expect_kill_after(int ms)
 {
     pass(ms - AT_ONCE_MS);
-    EXPECT(works(a) && a->keeper.signals == 1);
+    EXPECT(works(a) && a->keeper.starts == 1 && a->keeper.signals == 1);
     pass(2 * AT_ONCE_MS);
-    EXPECT(!works(a));
+    EXPECT(!works(a) || a->keeper.starts == 2);
 }
 
-static void it_counts_against_the_grace_period(void **state)
+static void the_signal_begins_a_new_grace_period(void **state)
 {
     (void)state;
     start_two("", (struct program){ .hook_ms = 12 * S, .stop_ms = ENDLESS_MS });
     begin_handover();
-    expect_kill_after(20 * S);
+    expect_kill_after(12 * S + (int)(SUPERVISOR_HOOK_GAP_NS / NS_PER_MS) + 20 * S);
 }
 
 /* The lease is renewed meanwhile. */
-static void a_hook_that_hangs_leaves_two_seconds(void **state)
+static void a_hook_that_hangs_leaves_a_whole_grace_period(void **state)
 {
     (void)state;
     start_two("", (struct program){ .hook_ms = ENDLESS_MS, .stop_ms = ENDLESS_MS });
     begin_handover();
     pass(20 * S - AT_ONCE_MS);
     EXPECT(a->keeper.signals == 0);
-    expect_kill_after(AT_ONCE_MS + AFTER_HOOK_MS);
+    expect_kill_after(AT_ONCE_MS + 20 * S);
 }
 
 static void the_grace_period_of_a_probe_limits_it(void **state)
@@ -260,6 +253,50 @@ static void the_grace_period_of_a_probe_limits_it(void **state)
     a->program.fails_liveness = true;
     AWAIT(a->keeper.hooks == 1);
     expect_kill_after(5 * S + AFTER_HOOK_MS);
+}
+
+static int ms_until_signal(void)
+{
+    int64_t began_ms = stage.now_ms;
+    AWAIT(a->keeper.signals == 1);
+    return (int)(stage.now_ms - began_ms);
+}
+
+/* Hook and worker hang. Each has its time, and up to a second more, since the lease has whole seconds. */
+static void in_an_outage_the_lease_fits_hook_and_worker(void **state)
+{
+    static const struct {
+        const char *times;
+        int lease_s, hook_ms, worker_ms;
+    } cases[] = {
+        { " --drain-timeout 30s", 73, 30 * S, 30 * S }, { " --drain-timeout 200s", 297, 79 * S, 200 * S },
+        { " --drain-timeout 280s", 297, 0, 279 * S },   { " --stop-timeout 20s", 32, 9 * S, 9 * S },
+        { " --lease-duration 15s", 15, 1800, 1800 },
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        begin_anew();
+        stage.about = times = cases[i].times;
+        start_two("", (struct program){ .hook_ms = ENDLESS_MS, .stop_ms = ENDLESS_MS });
+        assert_int_equal(a->line.config.election.lease_duration_ns / NS_PER_S, cases[i].lease_s);
+        a->is_cut_from_server = true;
+        AWAIT(a->keeper.hooks == 1);
+        assert_in_range(ms_until_signal(), cases[i].hook_ms - AT_ONCE_MS > 0 ? cases[i].hook_ms - AT_ONCE_MS : 0, cases[i].hook_ms + 2 * S);
+        pass(cases[i].worker_ms - AT_ONCE_MS);
+        EXPECT(works(a));
+        AWAIT(works(b));
+    }
+}
+
+static void if_the_server_returns_both_have_the_drain_timeout(void **state)
+{
+    (void)state;
+    start_two("", (struct program){ .hook_ms = ENDLESS_MS, .stop_ms = ENDLESS_MS });
+    leasehold_testing_cut(stage.server, true);
+    AWAIT(a->keeper.hooks == 1);
+    leasehold_testing_cut(stage.server, false);
+    assert_in_range(ms_until_signal(), 20 * S - AT_ONCE_MS, 20 * S + AT_ONCE_MS);
+    expect_kill_after(20 * S);
 }
 
 /* ---- events during the hook ---- */
@@ -325,9 +362,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         STORY(without_a_hook_a_handover_signals_at_once),
         STORY(the_kubelet_has_run_the_hook_before_its_term),
-        STORY(an_outage_runs_no_hook),
-        STORY(a_loss_runs_no_hook),
         STORY(a_program_on_standby_gets_no_hook),
+        STORY(it_runs_in_an_outage),
         STORY(it_runs_before_a_transfer),
         STORY(it_runs_once_for_both_leases_of_slot_0),
         STORY(it_runs_before_a_trial),
@@ -335,9 +371,11 @@ int main(void)
         STORY(it_runs_after_a_failed_probe),
         STORY(it_runs_after_a_failed_check),
         STORY(it_runs_in_each_term),
-        STORY(it_counts_against_the_grace_period),
-        STORY(a_hook_that_hangs_leaves_two_seconds),
+        STORY(the_signal_begins_a_new_grace_period),
+        STORY(a_hook_that_hangs_leaves_a_whole_grace_period),
         STORY(the_grace_period_of_a_probe_limits_it),
+        STORY(in_an_outage_the_lease_fits_hook_and_worker),
+        STORY(if_the_server_returns_both_have_the_drain_timeout),
         STORY(a_hook_that_ends_the_worker_does_not_end_the_run),
         STORY(an_outage_leaves_the_whole_stop_timeout),
         STORY(a_takeover_kills_at_once),

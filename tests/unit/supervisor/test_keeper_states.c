@@ -11,29 +11,27 @@
 #include "supervisor/keeper_states.h"
 
 /* One letter a state, as in the golden rows below. */
-static const char letters[KEEPER_STATES + 1] = "WSRPHLKDQCTEF";
+static const char letters[KEEPER_STATES + 1] = "WSRPLKDQCTEF";
 
-static const char *const state_names[KEEPER_STATES] = { "waiting",       "starting",  "running",  "paused",       "hooking",
-                                                        "losing",        "killing",   "draining", "killing last", "cleaning",
-                                                        "cleaning last", "releasing", "finished" };
+static const char *const state_names[KEEPER_STATES] = { "waiting",  "starting",     "running",  "paused",        "losing",    "killing",
+                                                        "draining", "killing last", "cleaning", "cleaning last", "releasing", "finished" };
 
 /* The next state, or a dot if the event is ignored. Rows are states, columns are events:
  * start, exec ok, exec late, exec error, cmd exited, tree gone, ... once, cleanup due, request, loss, loss now, term over, grace over, kill
- * at, asked, asked again, elector done, elector lost, parent lost, pause, frozen, not frozen, resume, hook due, hook over. */
+ * at, asked, asked again, elector done, elector lost, parent lost, pause, frozen, not frozen, resume. */
 static const char *const next_states[KEEPER_STATES] = {
-    /* waiting      */ "S......C......EEFFE......",
-    /* starting     */ "SRKQDEETLLKL.KDQDDQL.....",
-    /* running      */ "R...DEETLLKL.KDQDDQP...H.",
-    /* paused       */ "P...QEETKKK.KKQQQQQPPLR..",
-    /* hooking      */ "H...LWEC.LKLKKDQDDQL....L",
-    /* losing       */ "L..QLWEC..K.KKDQDDQ......",
-    /* killing      */ "K....WEC......QQQQQ......",
-    /* draining     */ "D..QDEET..Q.QQDQDDQ......",
-    /* killing last */ "Q....EET......QQQQ.......",
-    /* cleaning     */ "C....WE.....K.TTTTT......",
-    /* cleaning last*/ "T....EE.....Q.TTTT.......",
-    /* releasing    */ "E...........F.EFFF.......",
-    /* finished     */ "F........................",
+    /* waiting      */ "S......C......EEFFE....",
+    /* starting     */ "SRKQDEETLLKL.KDQDDQL...",
+    /* running      */ "R...DEETLLKL.KDQDDQP...",
+    /* paused       */ "P...QEETKKK.KKQQQQQPPLR",
+    /* losing       */ "L..QLWEC..K.KKDQDDQ....",
+    /* killing      */ "K....WEC......QQQQQ....",
+    /* draining     */ "D..QDEET..Q.QQDQDDQ....",
+    /* killing last */ "Q....EET......QQQQ.....",
+    /* cleaning     */ "C....WE.....K.TTTTT....",
+    /* cleaning last*/ "T....EE.....Q.TTTT.....",
+    /* releasing    */ "E...........F.EFFF.....",
+    /* finished     */ "F......................",
 };
 
 static void every_state_and_event_is_listed(void **unused)
@@ -190,9 +188,14 @@ static void a_stop_has_an_end(void **unused)
 static void events_add_their_cause_to_a_stop(void **unused)
 {
     static const enum stop_cause causes[KEEPER_EVENTS] = {
-        [KEEPER_ASKED] = STOP_BY_TERM,        [KEEPER_REQUEST] = STOP_BY_HANDOVER,         [KEEPER_HOOK_DUE] = STOP_BY_HANDOVER,
-        [KEEPER_LOSS] = STOP_BY_OUTAGE,       [KEEPER_TERM_OVER] = STOP_BY_OUTAGE,         [KEEPER_PAUSE] = STOP_BY_OUTAGE,
-        [KEEPER_NOT_FROZEN] = STOP_BY_OUTAGE, [KEEPER_ELECTOR_DONE] = STOP_BY_ELECTOR_END, [KEEPER_ELECTOR_LOST] = STOP_BY_ELECTOR_END,
+        [KEEPER_ASKED] = STOP_BY_TERM,
+        [KEEPER_REQUEST] = STOP_BY_HANDOVER,
+        [KEEPER_LOSS] = STOP_BY_OUTAGE,
+        [KEEPER_TERM_OVER] = STOP_BY_OUTAGE,
+        [KEEPER_PAUSE] = STOP_BY_OUTAGE,
+        [KEEPER_NOT_FROZEN] = STOP_BY_OUTAGE,
+        [KEEPER_ELECTOR_DONE] = STOP_BY_ELECTOR_END,
+        [KEEPER_ELECTOR_LOST] = STOP_BY_ELECTOR_END,
     };
 
     (void)unused;

@@ -65,15 +65,17 @@ static void exit_job(int interval_ms)
 static const struct {
     int time_to_stop;
     bool is_planned;
+    int hook;       /* how long the signal waits for one that hangs; 0: it does not run */
+    int after_hook; /* from that signal to the kill */
     int background; /* from the cause, which comes 10 s after the exit of a daily job, and 10 s before the kill */
 } cells[STOP_CAUSES] = {
-    [STOP_BY_TERM]           = { DRAIN,  true,  0 },
-    [STOP_BY_HANDOVER]       = { DRAIN,  true,  DRAIN },
-    [STOP_BY_FAILURE]        = { DRAIN,  true,  DRAIN },
-    [STOP_BY_OUTAGE]         = { OUTAGE, false, 5 * S },
-    [STOP_BY_RENEWED_OUTAGE] = { DRAIN,  false, DRAIN - STOP },
-    [STOP_BY_ELECTOR_END]    = { OUTAGE, false, 0 },
-    [STOP_BY_EXIT]           = { 4 * S,  false, 590 * S },
+    [STOP_BY_TERM]           = { DRAIN,  true,  0,      0,      0 },
+    [STOP_BY_HANDOVER]       = { DRAIN,  true,  DRAIN,  DRAIN,  DRAIN },
+    [STOP_BY_FAILURE]        = { DRAIN,  true,  DRAIN,  2 * S,  DRAIN },
+    [STOP_BY_OUTAGE]         = { OUTAGE, false, OUTAGE, OUTAGE, 5 * S },
+    [STOP_BY_RENEWED_OUTAGE] = { DRAIN,  false, DRAIN,  DRAIN,  DRAIN - STOP },
+    [STOP_BY_ELECTOR_END]    = { OUTAGE, false, OUTAGE, OUTAGE, 0 },
+    [STOP_BY_EXIT]           = { 4 * S,  false, 0,      0,      590 * S },
 };
 /* clang-format on */
 
@@ -94,6 +96,22 @@ static void only_a_planned_stop_withholds_the_signal(void **unused)
         come(STOP_BY_HANDOVER, 0);
         come(cause, S);
         assert_int_equal(stop_is_planned(&facts), cells[cause].is_planned);
+    }
+}
+
+static void each_cause_has_its_time_for_the_hook(void **unused)
+{
+    for (enum stop_cause cause = STOP_BY_TERM; cause < STOP_CAUSES; cause++) {
+        begin_term(unused);
+        come(cause, 0);
+        assert_int_equal(stop_runs_hook(&facts), cells[cause].hook != 0);
+        if (cells[cause].hook == 0)
+            continue;
+
+        facts.hook_began_at = at(0);
+        EXPECT(hook_until, cells[cause].hook);
+        facts.withheld_until = at(cells[cause].hook);
+        EXPECT(kill_by, cells[cause].hook + cells[cause].after_hook);
     }
 }
 
@@ -212,16 +230,42 @@ static void a_withheld_signal_begins_the_time_anew(void **)
     EXPECT(kill_by, 2 * DRAIN);
 }
 
-static void the_hook_shares_the_time_to_stop(void **)
+static void the_end_of_the_hook_or_term_ends_the_wait(void **)
 {
     come(STOP_BY_HANDOVER, 0);
-    EXPECT(hook_until, DRAIN);
+    facts.hook_began_at = at(0);
     facts.hook_ended_at = at(S);
     EXPECT(hook_until, S + GAP);
-    facts.hook_over_at = at(S + GAP);
+    facts.hook_cut_at = at(S);
+    EXPECT(hook_until, S);
+}
+
+static void a_failed_worker_has_what_its_hook_leaves(void **)
+{
+    come(STOP_BY_FAILURE, 0);
+    facts.hook_began_at = at(0);
+    facts.withheld_until = at(10 * S);
     EXPECT(kill_by, DRAIN);
-    facts.hook_over_at = at(DRAIN);
-    EXPECT(kill_by, DRAIN + 2 * S);
+}
+
+static void the_hook_gets_what_the_lease_leaves(void **)
+{
+    options.after_hook_ns = OUTAGE * NS_PER_MS;
+    come(STOP_BY_OUTAGE, 0);
+    facts.hook_began_at = at(0);
+    kill_at = at(OUTAGE + 3 * S);
+    EXPECT(hook_until, 3 * S);
+    options.hook_share_ns = 5 * NS_PER_S;
+    EXPECT(hook_until, 5 * S);
+    kill_at = at(2 * S + LEAD);
+    EXPECT(hook_until, S);
+}
+
+static void a_program_on_standby_gets_no_hook_without_its_elector(void **)
+{
+    facts.awaits_turn = true;
+    come(STOP_BY_ELECTOR_END, 0);
+    assert_false(stop_runs_hook(&facts));
 }
 
 /* ---- after the end of CMD ---- */
@@ -292,6 +336,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(each_cause_has_its_time_to_stop),
         TEST(only_a_planned_stop_withholds_the_signal),
+        TEST(each_cause_has_its_time_for_the_hook),
         TEST(each_cause_limits_the_background_processes_of_a_job),
         TEST(a_probe_can_have_its_own_time),
         TEST(a_chosen_stop_timeout_is_the_time_in_an_outage),
@@ -305,7 +350,10 @@ int main(void)
         TEST(a_renewal_does_not_delay_the_kill_after_a_crash),
         TEST(a_program_on_standby_keeps_the_time_of_term),
         TEST(a_withheld_signal_begins_the_time_anew),
-        TEST(the_hook_shares_the_time_to_stop),
+        TEST(the_end_of_the_hook_or_term_ends_the_wait),
+        TEST(a_failed_worker_has_what_its_hook_leaves),
+        TEST(the_hook_gets_what_the_lease_leaves),
+        TEST(a_program_on_standby_gets_no_hook_without_its_elector),
         TEST(leftovers_wait_in_a_stop),
         TEST(they_wait_at_most_halfway_to_the_kill),
         TEST(they_hardly_wait_after_a_crash),
