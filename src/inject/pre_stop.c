@@ -1,5 +1,6 @@
-/* Passes the container's preStop hook to `run`. The kubelet runs it only when the Pod ends, but in a rollout the worker has handed over
- * before that. The container keeps its hook, so each pass derives the variable anew. */
+/* Passes the container's preStop hook to `run`, which runs it whenever the worker stops. The kubelet keeps what does no harm without a
+ * worker: a sleep, or a request. For a command it gets a stand-in (supervisor/stand_in.h). That ends with the command, so each pass
+ * derives the variable anew. */
 #include <string.h>
 
 #include "base/ascii.h"
@@ -8,6 +9,7 @@
 #include "inject/internal.h"
 
 #define HOOK_VARIABLE "LEASEHOLD_PRE_STOP"
+#define HOOK_COMMAND "__pre-stop"
 #define BLANKS " \t\n"
 
 /* True if the first `size` bytes of `path` name this program, in any folder. */
@@ -60,14 +62,47 @@ static bool has_effect(json_t *hook)
     return tree_get(hook, "httpGet") || (json_array_size(words) > 0 && !only_sleeps(words));
 }
 
+/* ---- the stand-in ---- */
+
+static const char *const stand_in[] = { PROGRAM, HOOK_COMMAND, "--" };
+enum { STAND_IN_WORDS = sizeof stand_in / sizeof *stand_in };
+
+static void remove_stand_in(json_t *hook)
+{
+    json_t *words = tree_get(hook, "exec.command");
+    for (size_t i = 0; i < STAND_IN_WORDS; i++)
+        if (strcmp(word_at(words, i), stand_in[i]) != 0)
+            return;
+    for (size_t i = 0; i < STAND_IN_WORDS; i++)
+        json_array_remove(words, 0);
+}
+
+/* A script that tests this variable is meant for the end of each Pod, even of a standby. */
+static void add_stand_in(json_t *hook, const char *text)
+{
+    json_t *words = tree_get(hook, "exec.command");
+    if (!words || strstr(text, "LEASEHOLD_FENCING_TOKEN"))
+        return;
+    for (size_t i = 0; i < STAND_IN_WORDS; i++)
+        json_array_insert_new(words, i, json_string(stand_in[i]));
+}
+
+/* ---- the whole ---- */
+
 bool inject_has_pre_stop(json_t *container)
 {
-    return has_effect(tree_get(container, "lifecycle.preStop"));
+    json_t *hook = json_deep_copy(tree_get(container, "lifecycle.preStop"));
+    remove_stand_in(hook);
+    bool has_one = has_effect(hook);
+    json_decref(hook);
+    return has_one;
 }
 
 void inject_pass_pre_stop(struct inject *j)
 {
     json_t *hook = tree_get(j->container, "lifecycle.preStop"), *env = tree_get(j->container, "env");
+    remove_stand_in(hook);
+
     bool was_passed = j->was_wrapped && tree_find(env, "name", HOOK_VARIABLE);
     json_t *text = has_effect(hook) ? inject_hook_text(j, hook) : NULL;
     if (!text || !was_passed) /* a new one must follow the variable to which it refers */
@@ -78,8 +113,6 @@ void inject_pass_pre_stop(struct inject *j)
     if (!text)
         return;
 
+    add_stand_in(hook, tree_text(text, ""));
     json_object_del(tree_put(j->container, "env", json_pack("{ss so}", "name", HOOK_VARIABLE, "value", text)), "valueFrom");
-    if (!was_passed)
-        inject_warn(j, INJECT_RISK,
-                    "the preStop hook also runs in each handover and API outage, and when a standby ends: let it not wait for the worker");
 }

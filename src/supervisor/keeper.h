@@ -1,5 +1,6 @@
 /* The state of the keeper, shared by its files: keeper.c detects events, keeper_orders.c carries out the orders that keeper_states.c
- * gives, keeper_starting.c decides whether a signal is withheld, and keeper_background.c follows a job's background processes.
+ * gives, keeper_starting.c decides whether a signal is withheld, keeper_hook.c holds the hook's signals, and keeper_background.c
+ * follows a job's background processes.
  *
  * Other files use only keeper_main() of shared.h. */
 #ifndef LEASEHOLD_SUPERVISOR_KEEPER_H
@@ -29,6 +30,10 @@
 
 /* How long after the end of --pause-limit the kernel's timer kills a keeper that has not killed the work. Frozen work does no harm. */
 #define KEEPER_PAUSE_LEAD_NS (5 * NS_PER_S)
+
+/* So long the keeper holds a signal of the preStop hook, and so many at most. See keeper_hook.c. */
+#define KEEPER_HOLD_NS (100 * NS_PER_MS)
+enum { KEEPER_HELD_MAX = 8 };
 
 /* A candidate that has not led after this time counts as a standby even if it has seen no leader, as in an outage. */
 #define KEEPER_FIRST_START_NS (10 * NS_PER_S)
@@ -79,6 +84,11 @@ struct keeper_term {
     bool is_hurried;       /* a reason to stop has come while a job's background processes finish */
     int wait_status;       /* of CMD, as from waitpid(2) */
     enum supervisor_outcome outcome;
+
+    /* Signals of the preStop hook that CMD has not got yet. */
+    int held[KEEPER_HELD_MAX];
+    size_t held_count;
+    int64_t held_until;
 };
 
 struct keeper {
@@ -100,7 +110,8 @@ struct keeper {
     /* The run. */
     enum keeper_state state;
     enum keeper_ending ending;
-    bool asked; /* the user asked `run` to end (TERM or INT) */
+    bool asked;    /* the user asked `run` to end (TERM or INT) */
+    bool pod_ends; /* the kubelet has run a stand-in, and not the hook itself */
     bool parent_lost;
     bool starts_outside; /* CMD starts outside of its cgroup, since this kernel kills what starts inside */
 
@@ -150,6 +161,14 @@ void keeper_tree_gone(struct keeper *k);
 
 /* Kills the process group of the preStop hook, if there is one. */
 void keeper_kill_hook(struct keeper *k);
+
+/* Call the first before the hook starts, the second for each of its signals, and the third once for each signal that was held. */
+void keeper_hook_forget_signals(void);
+void keeper_hook_hold_signal(struct keeper *k, int signal, int64_t now);
+bool keeper_hook_signal_is_due(const struct keeper *k, int signal, int64_t now);
+
+/* Sends CMD the held signals of the hook. Call it at held_until, or before CMD gets the stop signal. */
+void keeper_pass_held_signals(struct keeper *k, int64_t now);
 
 /* Sends a message to the elector. `outcome` is given only with WORK_STOPPED. */
 void keeper_send(struct keeper *k, enum supervisor_message_kind kind, uint64_t term, enum supervisor_outcome outcome);

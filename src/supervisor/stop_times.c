@@ -33,7 +33,7 @@ static const struct row {
     enum finish finish;
 } rows[STOP_CAUSES] = {
     /* cause                     planned  time to stop       hook         background processes */
-    [STOP_BY_TERM]           = { true,    DRAIN,             NO_HOOK,     NO_LONGER },
+    [STOP_BY_TERM]           = { true,    DRAIN,             OWN_TIME,    NO_LONGER },
     [STOP_BY_HANDOVER]       = { true,    DRAIN,             OWN_TIME,    FOR_DRAIN },
     [STOP_BY_FAILURE]        = { true,    PROBE_GRACE,       SHARED_TIME, FOR_DRAIN },
     [STOP_BY_OUTAGE]         = { false,   OUTAGE,            OWN_TIME,    HALFWAY_TO_KILL },
@@ -72,8 +72,11 @@ bool stop_is_planned(const struct stop_facts *f)
     return true;
 }
 
-bool stop_runs_hook(const struct stop_facts *f)
+/* With --warm, a program on standby may serve requests, so it gets its hook when the Pod ends. */
+bool stop_runs_hook(const struct stop_facts *f, bool pod_ends)
 {
+    if (f->first == STOP_BY_TERM)
+        return pod_ends;
     return rows[f->first].hook != NO_HOOK && !f->awaits_turn;
 }
 

@@ -63,8 +63,8 @@ void stop_note_renewal(struct stop_facts *f, int64_t kill_at);
 /* True while only planned causes have come. Only such a stop withholds the signal of a CMD that is starting. */
 bool stop_is_planned(const struct stop_facts *f);
 
-/* True if the preStop hook precedes the stop signal. */
-bool stop_runs_hook(const struct stop_facts *f);
+/* True if the preStop hook precedes the stop signal. `pod_ends`: the kubelet has left the hook to us (stand_in.h). */
+bool stop_runs_hook(const struct stop_facts *f, bool pod_ends);
 
 /* True if the term has ended before the work, so that stop_at has no meaning any more. */
 bool stop_outlasts_term(const struct stop_facts *f);

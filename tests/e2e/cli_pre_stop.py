@@ -1,9 +1,12 @@
 """The preStop hook: how `inject` passes it on, and its real processes under `run`. tests/unit/run/test_pre_stop.c says when it runs."""
+import contextlib
 import json
 import os
 import pathlib
 import re
 import signal
+import subprocess
+import sys
 import time
 
 import pytest
@@ -15,10 +18,18 @@ from support.process import alone, is_alive, name_of, tree_of, wait_for, whole_l
 
 VARIABLE = "LEASEHOLD_PRE_STOP"
 MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs" / "reference" / "supervisor.md"
-WORKER = ("sh", "-c", """trap "echo QUIT >>log" QUIT; trap "echo TERM >>log; exit" TERM
+WORKER = ("sh", "-c", """trap "echo QUIT >>log" QUIT; trap "echo INT >>log" INT; trap "echo TERM >>log; exit" TERM
 env >variables; echo $$ >worker; echo started >>log; while :; do sleep 0.05; done""")
+COUNTS_QUIT = (sys.executable, "-S", "-c", """import signal
+numbers = [signal.SIGQUIT, signal.SIGTERM]
+signal.pthread_sigmask(signal.SIG_BLOCK, numbers)
+name = "started"
+while print(name, file=open("log", "a"), flush=True) or name != "TERM":
+    name = signal.sigwait(numbers).name[3:]""")
 # Its second process has left the process group, and ignores the stop signal.
 HANGS = "setsid sh -c 'trap \"\" TERM; echo $$ >>hooks; exec sleep 1000' & echo $$ >>hooks; exec sleep 1000"
+
+needs_namespaces = pytest.mark.skipif(os.getuid() != 0 or not alone(), reason="needs root, and namespaces")
 
 
 def command(*words):
@@ -64,13 +75,21 @@ def test_a_hook_without_effect_is_not_passed(hook):
 def test_a_command_is_passed_literally(hook):
     done = call(IMAGE, text=with_hook(hook, env=[{"name": "OWN", "value": "x"}]))
     assert passed(done.stdout) == json.loads(json.dumps(hook))
-    assert "preStop:" in done.stdout
-    assert "pre-stop" not in done.stdout, "an older image would reject an option"
-    assert "in each handover" in done.stderr
+    assert re.search(rf"- /.leasehold/bin/leasehold\s+- __pre-stop\s+- ['\"]?--['\"]?\s+- {hook['exec']['command'][0]}\n", done.stdout), "no stand-in"
+    assert "--pre-stop" not in done.stdout, "an older image would reject an option"
 
     again = call(IMAGE, text=done.stdout)
     assert again.stdout == done.stdout
-    assert "in each handover" not in again.stderr
+
+
+@pytest.mark.parametrize("hook", [{"httpGet": {"port": 81}}, script('[ -z "$LEASEHOLD_FENCING_TOKEN" ] || exit 0; leave')], ids=["request", "guarded"])
+def test_the_kubelet_keeps_some_hooks(hook):
+    output = inject(text=with_hook(hook))
+    assert passed(output) and "__pre-stop" not in output
+
+
+def test_the_pod_has_time_for_hook_and_worker():
+    assert "terminationGracePeriodSeconds: 70\n" in inject("--signal-group", text=with_hook(command("save")))
 
 
 def test_a_request_gets_the_address_of_the_pod_and_the_number_of_its_port():
@@ -94,10 +113,10 @@ def test_a_second_pass_follows_the_hook():
     assert passed(inject(text=output.replace("preStop:", "other:"))) is None, "the removed hook stays"
 
 
-def test_a_second_pass_adds_the_variable_and_says_so():
+def test_a_second_pass_adds_the_variable():
     done = call(IMAGE, text=inject(text=with_hook(command("sleep"))).replace("- sleep\n", "- save\n"))
     assert passed(done.stdout) == {"exec": {"command": ["save"]}}
-    assert "in each handover" in done.stderr
+    assert "__pre-stop" in done.stdout, "no stand-in"
 
 
 @pytest.mark.parametrize(("grace_s", "words"), [(30, "takes 1m13s, since the worker gets 30s to stop in an API outage, after 30s for its preStop hook"),
@@ -165,9 +184,9 @@ def test_a_container_must_restart_after_a_handover(container, is_refused):
 # ---- run ----
 
 class Hook(Workers):
-    def lead(self, hook, *flags, prefix=()):
+    def lead(self, hook, *flags, prefix=(), worker=WORKER):
         text = hook if isinstance(hook, str) else json.dumps(hook)
-        words = run_command(LEASEHOLD, "g", "a", self.folder, *LONG_FOR_RESIGN, "--drain-timeout=10m", *flags, worker=WORKER)
+        words = run_command(LEASEHOLD, "g", "a", self.folder, *LONG_FOR_RESIGN, "--drain-timeout=10m", *flags, worker=worker)
         with open(self.folder / "stderr", "w") as stderr, open(self.folder / "stdout", "w") as stdout:
             self.process = self.start_candidate("a", [*prefix, *words], env={**self.environment, VARIABLE: text}, cwd=self.folder,
                                                 stdout=stdout, stderr=stderr).process
@@ -267,21 +286,20 @@ class Hook(Workers):
         (self.folder / "run").write_text(str(self.process.pid))
         self.assertEqual(self.hand_over(), ["QUIT", "TERM"])
 
-    @pytest.mark.skipif(os.getuid() != 0 or not alone(), reason="needs root, and namespaces")
+    @needs_namespaces
     def test_a_signal_to_pid_1_goes_to_the_worker(self):
         self.lead(script("sh -c 'kill -TERM 1'; sleep 1000"), prefix=alone())
         self.assertEqual(self.hand_over(), ["TERM"])
 
-    @pytest.mark.skipif(os.getuid() != 0 or not alone(), reason="needs root, and namespaces")
+    @needs_namespaces
     def test_the_term_of_the_kubelet_still_ends_the_run(self):
         self.lead(script("echo $$ >>hooks; sleep 1000"), prefix=alone())
         self.resign()
         wait_for(lambda: self.lines("hooks"), "the hook")
-        os.kill(int(pathlib.Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text()), signal.SIGTERM)
-        wait_for(lambda: self.process.poll() is not None, "the end")
+        self.send_term()
         self.assertEqual(self.lines("log"), ["started", "TERM"])
 
-    @pytest.mark.skipif(os.getuid() != 0 or not alone(), reason="needs root, and namespaces")
+    @needs_namespaces
     def test_it_has_the_user_of_the_worker(self):
         self.folder.chmod(0o777)
         self.lead(script("id -u >>log"), "--run-as=1234:1234")
@@ -293,6 +311,80 @@ class Hook(Workers):
         self.await_release()
         self.assertEqual((self.lines("log"), list(filter(is_alive, hooks))), (["started", "TERM"], []))
         self.assertIn("the preStop hook has not ended in time", self.said())
+
+    # ---- the stand-in ----
+
+    def first_process(self):
+        return int(pathlib.Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text())
+
+    def start_stand_in(self, hook, *enter):
+        words = [*enter, LEASEHOLD, "__pre-stop", "--", *hook["exec"]["command"]]
+        process = subprocess.Popen(list(map(str, words)), env={**self.environment, VARIABLE: json.dumps(hook)}, cwd=self.folder)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+        return process
+
+    def start_stand_in_in_container(self, hook):
+        return self.start_stand_in(hook, "nsenter", f"--target={self.first_process()}", "--pid", "--mount", f"--wd={self.folder}")
+
+    def send_term(self):
+        with contextlib.suppress(ValueError, OSError):  # the run may have ended with its worker
+            os.kill(self.first_process(), signal.SIGTERM)
+        wait_for(lambda: self.process.poll() is not None, "the end")
+
+    def delete(self, hook):
+        """As the kubelet does. Returns the status of the stand-in."""
+        stand_in = self.start_stand_in_in_container(hook)
+        wait_for(lambda: stand_in.poll() is not None, "the end of the stand-in")
+        self.send_term()
+        return stand_in.returncode
+
+    @needs_namespaces
+    def test_the_stand_in_lets_run_run_it_once(self):
+        hook = script("sleep 0.5; echo hook $LEASEHOLD_GROUP $LEASEHOLD_FENCING_TOKEN >>log")
+        self.lead(hook, prefix=alone())
+        self.delete(hook)
+        self.assertEqual(self.lines("log"), ["started", "hook g", "TERM"])
+
+    @needs_namespaces
+    def test_a_standby_runs_no_hook(self):
+        hook = script("echo hook >>log")
+        self.lead(hook, prefix=alone())
+        self.assertEqual(self.hand_over(), ["hook", "TERM"])
+        self.assertEqual((self.delete(hook), self.lines("log")[3:]), (0, []))
+
+    @needs_namespaces
+    def test_the_int_of_a_deleted_pod_stays_int(self):
+        hook = script("kill -INT 1; until grep -q INT log; do sleep 0.05; done")
+        self.lead(hook, prefix=alone())
+        self.delete(hook)
+        self.assertEqual(self.lines("log"), ["started", "INT", "TERM"])
+
+    @needs_namespaces
+    def test_a_shortened_grace_period_leaves_the_worker_its_term(self):
+        hook = script("echo $$ >>hooks; sleep 1000")
+        self.lead(hook, prefix=alone())
+        stand_in = self.start_stand_in_in_container(hook)
+        wait_for(lambda: self.lines("hooks"), "the hook")
+        self.assertIsNone(stand_in.poll(), "the stand-in does not wait")
+        self.send_term()
+        self.assertEqual(self.lines("log"), ["started", "TERM"])
+
+    @needs_namespaces
+    def test_a_hook_that_finds_the_worker_itself_signals_it_once(self):
+        self.lead(script("trap '' QUIT; kill -QUIT -1 1; sleep 0.5"), prefix=alone(), worker=COUNTS_QUIT)
+        self.assertEqual(self.hand_over(), ["QUIT", "TERM"])
+
+    def test_beside_another_pid_1_the_stand_in_runs_it(self):
+        stand_in = self.start_stand_in(script(f"echo hook ${VARIABLE} >>log; exit 3"))
+        self.assertEqual((stand_in.wait(), self.lines("log")), (3, ["hook"]))
+
+    def test_a_stand_in_in_the_variable_runs_it(self):
+        """The `inject` of 0.1.15 writes that."""
+        self.lead(command(str(LEASEHOLD), "__pre-stop", "--", "sh", "-c", "echo hook >>log"))
+        self.assertEqual(self.hand_over(), ["hook", "TERM"])
+
+    # ---- its end ----
 
     def test_a_takeover_kills_it(self):
         hooks = self.begin_hanging_hook()

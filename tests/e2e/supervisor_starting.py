@@ -164,6 +164,22 @@ def test_the_hook_precedes_an_unplanned_signal(cause):
         run.wait("the death of CMD", lambda: not is_alive(run.cmd))
 
 
+@pytest.mark.parametrize("count", [8, 9], ids=["at_the_limit", "above_the_limit"])
+def test_the_keeper_holds_only_some_signals_of_the_hook(count):
+    read = "until grep -q 'ShdPnd:.0*$' /proc/$(cat run)/status; do sleep 0.01; done"
+    hook = f"hook=for i in $(seq {count}); do kill -USR1 $(cat run); {read}; done; echo sent; exec sleep 600"
+    with starting(hook, before="trap 'echo got USR1' USR1; trap : TERM; ") as run:
+        (run.folder / "run").write_text(str(run.family["reaper"]))
+        run.send("handover")
+        run.wait("the hook", lambda: "sent" in run.log())
+        if count == 8:
+            time.sleep(0.1)
+            assert "got USR1" not in run.log(), "the signal was not held"
+            run.signal_run(signal.SIGWINCH)
+            run.move_to(run.now + 100 * MS)
+        run.wait("the signal", lambda: "got USR1" in run.log())
+
+
 def test_term_ends_the_wait_for_the_hook():
     with starting(HANGING_HOOK, before="trap 'echo got TERM' TERM; ") as run:
         run.send("handover")
@@ -189,6 +205,8 @@ def test_the_signal_of_a_hook_does_not_cut_the_start():
         run.send("handover")
         run.wait("the hook", lambda: "sent" in run.log())
         run.signal_run(signal.SIGWINCH)
+        run.move_to(run.now + S)  # the keeper holds the signal for a moment
+        run.settle()
         time.sleep(0.1)
         assert is_alive(run.cmd), "the hook's signal has killed the worker"
 

@@ -42,6 +42,8 @@ static void derive_needs(const struct run_config *c, const struct arguments *a, 
     needs->outlives = c->election.outlive_ns != 0;
     needs->healthy_s = (c->rollout.healthy_after_ns + NS_PER_S - 1) / NS_PER_S;
     int64_t withheld_ns = time_min(c->supervisor.drain_timeout_ns, run_config_start_limit_ns(c)); /* the stop signal of a starting worker */
+    if (c->options->traits.has_hook)
+        withheld_ns = c->supervisor.drain_timeout_ns;
     needs->stop_s = (withheld_ns + c->supervisor.drain_timeout_ns) / NS_PER_S + c->options->traits.cleanup_ns / NS_PER_S;
 
     for (size_t i = 0; i < SETTINGS; i++)

@@ -17,6 +17,7 @@
 #include "io/now.h"
 #include "cli/run/vitals.h"
 #include "kube/config.h"
+#include "supervisor/stand_in.h"
 
 enum { BODY_MAX = 10 << 10, REQUESTS_MAX = 10 };                        /* those of the kubelet */
 #define USER_AGENT "kube-probe/1.0 leasehold/" LEASEHOLD_VERSION_STRING /* applications recognise probes by its beginning */
@@ -297,16 +298,38 @@ void vital_attempt_main(char **words)
     _exit(result == VITAL_SUCCESS ? EXIT_OK : EXIT_FAILED);
 }
 
-void vital_attempt_hook_main(void)
+static void drop_hook_variable(void)
+{
+    char **variables = environment_with((char *[]){ PRE_STOP_VARIABLE, NULL });
+    if (variables)
+        environ = variables;
+}
+
+/* If `run` cannot run the hook, the stand-in does. It also does so if it is the hook of `run`, and so lacks the variable: the `inject` of
+ * 0.1.15 copies the stand-in into the variable. */
+static void __attribute__((noreturn)) stand_in(char **command, bool run_has_hook)
+{
+    char message[FLAGS_MESSAGE_MAX];
+    if (run_has_hook && stand_in_ask())
+        _exit(EXIT_OK);
+
+    drop_hook_variable();
+    check_execute(NULL, command, message);
+    fprintf(stderr, "%s\n", message);
+    _exit(EXIT_FAILED);
+}
+
+void vital_attempt_hook_main(char **words)
 {
     const char *text = getenv(PRE_STOP_VARIABLE);
     char message[FLAGS_MESSAGE_MAX];
     struct vital_spec spec;
-    if (!text || !vital_spec_read_hook(text, &spec, message))
+    bool has_hook = text && vital_spec_read_hook(text, &spec, message);
+    if (words[0] && words[1])
+        stand_in(words + 1, has_hook);
+    if (!has_hook)
         _exit(EXIT_USAGE);
-    char **variables = environment_with((char *[]){ PRE_STOP_VARIABLE, NULL });
-    if (variables)
-        environ = variables;
+    drop_hook_variable();
 
     /* stdin and stdout belong to CMD. */
     int null = open("/dev/null", O_RDWR | O_CLOEXEC);

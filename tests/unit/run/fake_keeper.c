@@ -177,7 +177,7 @@ static void signal_cmd(struct fake_keeper *k)
 
 static void begin_stop(struct fake_keeper *k)
 {
-    if (k->has_hook && k->executed && stop_runs_hook(&k->stop))
+    if (k->has_hook && k->executed && stop_runs_hook(&k->stop, k->pod_ends))
         run_hook(k);
     else
         signal_cmd(k);
@@ -531,8 +531,19 @@ void fake_keeper_ask(struct fake_keeper *k)
     bool again = k->asked;
     if (k->stop.hook_began_at != 0)
         k->stop.hook_cut_at = k->now_ns;
+    if (again && k->pod_ends)
+        return;
     k->asked = true;
     step(k, again ? KEEPER_ASKED_AGAIN : KEEPER_ASKED);
+}
+
+void fake_keeper_announce_end(struct fake_keeper *k)
+{
+    k->pod_ends = true;
+    if (k->process.is_alive && !k->asked) {
+        k->asked = true;
+        step(k, KEEPER_ASKED);
+    }
 }
 
 bool fake_keeper_needs_lease(const struct fake_keeper *k)

@@ -74,7 +74,7 @@ struct fake_keeper {
     int64_t latest_exec, kill_at, stop_at, try_at, grace_at;
     struct stop_facts stop;
 
-    bool executed, cleans, lost, asked, has_result, has_reported_refusal, elector_done;
+    bool executed, cleans, lost, asked, pod_ends, has_result, has_reported_refusal, elector_done;
     int wait_status, elector_status;
 };
 
@@ -92,6 +92,9 @@ void fake_keeper_turn(struct fake_keeper *k);
 
 /* The user sends TERM. */
 void fake_keeper_ask(struct fake_keeper *k);
+
+/* The kubelet runs the stand-in for the preStop hook. */
+void fake_keeper_announce_end(struct fake_keeper *k);
 
 /* True while CMD or a descendant does the leader's work. */
 bool fake_keeper_works(const struct fake_keeper *k);

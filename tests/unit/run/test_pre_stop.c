@@ -130,6 +130,28 @@ static void a_program_on_standby_gets_no_hook(void **state)
 
 /* ---- the causes of a stop ---- */
 
+static void it_runs_when_the_pod_ends(void **state)
+{
+    (void)state;
+    start_two("", (struct program){ .hook_ms = HOOK_MS });
+    fake_keeper_announce_end(&a->keeper);
+    expect_hook_and_then_signal();
+}
+
+static void it_runs_in_a_standby_only_with_warm(void **state)
+{
+    (void)state;
+    for (int is_warm = 0; is_warm < 2; is_warm++) {
+        begin_anew();
+        start_two(is_warm ? "--warm" : "", (struct program){ .hook_ms = HOOK_MS });
+        fake_keeper_announce_end(&b->keeper);
+        if (!is_warm)
+            copy_terminate(b);
+        AWAIT(!b->runs);
+        EXPECT(b->keeper.hooks == is_warm);
+    }
+}
+
 static void it_runs_in_an_outage(void **state)
 {
     (void)state;
@@ -345,6 +367,18 @@ static void a_takeover_kills_at_once(void **state)
     EXPECT(!works(a) && a->keeper.signals == 0);
 }
 
+static void the_stand_in_neither_repeats_nor_cuts_it(void **state)
+{
+    (void)state;
+    begin_endless_hook("", S);
+    fake_keeper_announce_end(&a->keeper);
+    pass(10 * S);
+    EXPECT(a->keeper.hooks == 1 && a->keeper.signals == 0);
+    copy_terminate(a);
+    pass(S + 2 * AT_ONCE_MS);
+    EXPECT(a->keeper.signals == 1 && !a->runs && works(b));
+}
+
 static void the_term_of_the_kubelet_is_passed_on_at_once(void **state)
 {
     (void)state;
@@ -363,6 +397,8 @@ int main(void)
         STORY(without_a_hook_a_handover_signals_at_once),
         STORY(the_kubelet_has_run_the_hook_before_its_term),
         STORY(a_program_on_standby_gets_no_hook),
+        STORY(it_runs_when_the_pod_ends),
+        STORY(it_runs_in_a_standby_only_with_warm),
         STORY(it_runs_in_an_outage),
         STORY(it_runs_before_a_transfer),
         STORY(it_runs_once_for_both_leases_of_slot_0),
@@ -379,6 +415,7 @@ int main(void)
         STORY(a_hook_that_ends_the_worker_does_not_end_the_run),
         STORY(an_outage_leaves_the_whole_stop_timeout),
         STORY(a_takeover_kills_at_once),
+        STORY(the_stand_in_neither_repeats_nor_cuts_it),
         STORY(the_term_of_the_kubelet_is_passed_on_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

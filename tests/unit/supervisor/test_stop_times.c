@@ -69,7 +69,7 @@ static const struct {
     int after_hook; /* from that signal to the kill */
     int background; /* from the cause, which comes 10 s after the exit of a daily job, and 10 s before the kill */
 } cells[STOP_CAUSES] = {
-    [STOP_BY_TERM]           = { DRAIN,  true,  0,      0,      0 },
+    [STOP_BY_TERM]           = { DRAIN,  true,  DRAIN,  DRAIN,  0 },
     [STOP_BY_HANDOVER]       = { DRAIN,  true,  DRAIN,  DRAIN,  DRAIN },
     [STOP_BY_FAILURE]        = { DRAIN,  true,  DRAIN,  2 * S,  DRAIN },
     [STOP_BY_OUTAGE]         = { OUTAGE, false, OUTAGE, OUTAGE, 5 * S },
@@ -104,7 +104,8 @@ static void each_cause_has_its_time_for_the_hook(void **unused)
     for (enum stop_cause cause = STOP_BY_TERM; cause < STOP_CAUSES; cause++) {
         begin_term(unused);
         come(cause, 0);
-        assert_int_equal(stop_runs_hook(&facts), cells[cause].hook != 0);
+        assert_int_equal(stop_runs_hook(&facts, true), cells[cause].hook != 0);
+        assert_int_equal(stop_runs_hook(&facts, false), cells[cause].hook != 0 && cause != STOP_BY_TERM);
         if (cells[cause].hook == 0)
             continue;
 
@@ -265,7 +266,7 @@ static void a_program_on_standby_gets_no_hook_without_its_elector(void **)
 {
     facts.awaits_turn = true;
     come(STOP_BY_ELECTOR_END, 0);
-    assert_false(stop_runs_hook(&facts));
+    assert_false(stop_runs_hook(&facts, false));
 }
 
 /* ---- after the end of CMD ---- */
