@@ -5,8 +5,10 @@ import os
 import pathlib
 import re
 import signal
+import socket
 import subprocess
 import sys
+import threading
 import time
 
 import pytest
@@ -252,6 +254,22 @@ class Hook(Workers):
         self.addCleanup(server.shutdown)
         self.lead({"httpGet": {"port": server.server_port, "path": "/drain", "httpHeaders": [{"name": "Key", "value": "k"}]}})
         self.assertEqual(self.hand_over(), ["/drain kube-lifecycle k", "TERM"])
+        self.assertNotIn("failed", self.said())
+
+    def test_a_request_is_repeated_without_tls_and_credentials(self):
+        def serve():
+            for _ in range(2):
+                with server.accept()[0] as client:
+                    requests.append(client.recv(65536))
+                    client.sendall(b"HTTP/1.0 200 OK\r\n\r\n")
+
+        requests, server = [], self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        threading.Thread(target=serve, daemon=True).start()
+        headers = [{"name": "authorization", "value": "secret"}, {"name": "Key", "value": "k"}]
+        self.lead({"httpGet": {"scheme": "HTTPS", "port": server.getsockname()[1], "path": "/drain", "httpHeaders": headers}})
+        self.assertEqual(self.hand_over(), ["TERM"])
+        self.assertRegex(requests[-1], b"(?s)^GET /drain .*Key: k")
+        self.assertNotIn(b"secret", requests[-1])
         self.assertNotIn("failed", self.said())
 
     def test_a_failure_is_logged(self):

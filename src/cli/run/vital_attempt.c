@@ -220,6 +220,31 @@ struct vital_request *vital_request_free(struct vital_request *r)
     return NULL;
 }
 
+/* The kubelet repeats an HTTPS hook with HTTP if the server speaks that, and leaves out the credentials. Returns false without memory. */
+static bool retry_without_tls(struct vital_request *r)
+{
+    struct curl_slist *kept = r->headers; /* the first one is ours */
+    while (kept->next) {
+        struct curl_slist *header = kept->next;
+        if (strncasecmp(header->data, "Authorization:", strlen("Authorization:")) == 0) {
+            kept->next = header->next;
+            header->next = NULL;
+            curl_slist_free_all(header);
+        } else {
+            kept = header;
+        }
+    }
+
+    char *s = r->url + strlen("HTTP");
+    memmove(s, s + 1, strlen(s));
+    return begin_transfer(r, r->url);
+}
+
+static bool may_retry_without_tls(const struct vital_request *r)
+{
+    return r->spec->is_hook && r->count == 1 && strcmp(r->spec->scheme, "HTTPS") == 0;
+}
+
 const char *vital_request_step(struct vital_request *r)
 {
     int count;
@@ -232,6 +257,8 @@ const char *vital_request_step(struct vital_request *r)
 
     CURLcode code = done->data.result;
     curl_multi_remove_handle(r->multi, r->easy);
+    if (code == CURLE_SSL_CONNECT_ERROR && may_retry_without_tls(r))
+        return retry_without_tls(r) ? NULL : "out of memory";
     if (code != CURLE_OK && r->body_size < BODY_MAX)
         return curl_easy_strerror(code);
     return r->spec->action == VITAL_TCP ? "" : on_answer(r);
