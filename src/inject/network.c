@@ -20,6 +20,17 @@ static bool may_select(json_t *policy, json_t *labels)
     return true;
 }
 
+/* A chart of another application often has a policy that limits only its own ingress. So the lesser warning needs all labels. */
+static bool has_all_labels(json_t *policy, json_t *labels)
+{
+    const char *key;
+    json_t *wanted;
+    json_object_foreach (tree_get(policy, "spec.podSelector.matchLabels"), key, wanted)
+        if (!json_object_get(labels, key))
+            return false;
+    return true;
+}
+
 /* `type` is "Egress" or "Ingress". Its rules are at `path`, and name their peers in `peers`. */
 static bool allows_all(json_t *policy, const char *type, const char *path, const char *peers)
 {
@@ -33,13 +44,14 @@ static bool allows_all(json_t *policy, const char *type, const char *path, const
 void inject_check_network(struct inject *j, const struct inject_needs *needs)
 {
     const char *limits_egress = NULL, *limits_ingress = NULL;
+    json_t *labels = tree_get(j->workload, POD_LABELS);
     bool judges_rules = j->request->cluster != NULL;
     TREE_EACH (policy, j->objects) {
-        if (!inject_is_nearby(j, policy, "NetworkPolicy") || !may_select(policy, tree_get(j->workload, POD_LABELS)))
+        if (!inject_is_nearby(j, policy, "NetworkPolicy") || !may_select(policy, labels))
             continue;
         if (!judges_rules || !allows_all(policy, "Egress", "spec.egress", "to"))
             limits_egress = tree_text(policy, "metadata.name");
-        else if (!allows_all(policy, "Ingress", "spec.ingress", "from"))
+        else if (has_all_labels(policy, labels) && !allows_all(policy, "Ingress", "spec.ingress", "from"))
             limits_ingress = tree_text(policy, "metadata.name");
     }
 
