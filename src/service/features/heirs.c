@@ -146,12 +146,6 @@ static void on_answer(struct heirs *h, const struct heir_message *m)
 
 /* ---- a leader ---- */
 
-static void name_heirs(struct heirs *h)
-{
-    heirs_choice_make(h);
-    heirs_choice_hurry(h);
-}
-
 /* The election ignores this promise unless the leader is its own heir. */
 static void promise_to_self(struct heirs *h, leasehold_time now)
 {
@@ -188,7 +182,8 @@ static void on_message(struct heirs *h, const char *from, const struct heir_mess
     if (m->echo.boot_ns)
         group_step(h->group, &(struct election_event){ .kind = ELECTION_PROMISED, .nonce = m->from, .sent = m->echo });
     heirs_log_outage(h);
-    name_heirs(h);
+    heirs_choice_make(h);
+    heirs_choice_hurry(h);
     if (!needs_promises(h->group))
         return;
 
@@ -212,7 +207,10 @@ static void on_timer(struct timer *timer)
     int64_t next_ns = now.boot_ns + pause_ns(h);
 
     if (heirs_we_lead(h)) {
-        name_heirs(h);
+        /* After a throttled process has woken up, its heirs only seem silent, until it has read their messages. */
+        if (!election_wanted_heirs(&h->group->election)[0])
+            heirs_choice_make(h);
+        heirs_choice_hurry(h);
         ask_server(h, now.boot_ns);
         promise_to_self(h, now);
         if (now.boot_ns < h->settled_ns)
