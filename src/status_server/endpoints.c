@@ -302,7 +302,7 @@ static void answer_readyz(struct status_server *p, struct httpd_connection *c, c
             return;
         }
         if (heirs_lack_lock(p->groups[i])) {
-            snprintf(line, sizeof line, "Lease %s does not exist, and with the option outlive no candidate creates it\n",
+            snprintf(line, sizeof line, "Lease %s does not exist, and with outlive-key-file no candidate creates it\n",
                      leasehold_group_lock_name(p->groups[i]));
             reply_text(c, 503, line);
             return;
