@@ -216,7 +216,9 @@ static void a_leader_that_reads_promises_late_needs_only_one(void **state)
     (void)state;
     begin_alone("--lease-duration 5s" OUTLIVE, STAGE_STEP_MS, 20 * S, 0);
     start_standbys(2, "--lease-duration 5s" OUTLIVE);
-    stage_run(&stage, 2 * STAGE_STEP_MS);
+    stage_run(&stage, STAGE_STEP_MS);
+    const uint64_t *wanted = election_wanted_heirs(election_of(a));
+    EXPECT(!wanted[1]); /* the first promise of c is still on its way */
 
     stage.holds_datagrams = true;
     stage_hang(&stage, true);
@@ -224,7 +226,6 @@ static void a_leader_that_reads_promises_late_needs_only_one(void **state)
     stage.holds_datagrams = false;
     stage_run(&stage, STAGE_STEP_MS);
 
-    const uint64_t *wanted = election_wanted_heirs(election_of(a));
     EXPECT(wanted[0] && wanted[1]);
     stage_close(&stage);
 }
