@@ -6,7 +6,7 @@
 #include <string.h>
 
 /* A poll with its jitter, and the delay by which candidates avoid a race. */
-enum { SLACK_RETRIES = 2, PPM = 1000000 };
+enum { SLACK_RETRIES = 2 };
 /* The longest that an operator's record makes candidates wait without the option: see LOCK_LONGER, and foreign_lease_ns. */
 enum { EDITED_LEASE_S = 30 };
 

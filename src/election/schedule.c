@@ -2,7 +2,7 @@
  * (docs/internals/design.md, rules "unanswered writes", "release last" and "time limits"). */
 #include "election/internal.h"
 
-enum { RELEASE_PATIENCE_NS = 100 * NS_PER_MS, RENEWALS_LEEWAY = 64, LOOKS = 8, PPM = 1000000, NOW = 0 };
+enum { RELEASE_PATIENCE_NS = 100 * NS_PER_MS, RENEWALS_LEEWAY = 64, LOOKS = 8, NOW = 0 };
 
 /* Returns the CLOCK_BOOTTIME at which both clocks will have reached `end`, as far as we know now (rule "two clocks"). */
 static int64_t reached_by_all_at(leasehold_time end, leasehold_time now)

@@ -2,7 +2,6 @@
 
 #include "base/time.h"
 
-enum { PPM = 1000000 };
 #define REQUEST_LIMIT_LEAST_NS (10 * NS_PER_MS)
 /* With a lease of hours, a hanging connection must not keep a group without a leader for minutes. */
 static const int64_t patience_max_ns = 10 * NS_PER_S;

@@ -5,8 +5,6 @@
 #include "base/time.h"
 #include "settings/stop_time.h"
 
-enum { PPM = 1000000 };
-
 static bool has_key_file(const leasehold_options *o)
 {
     return options_value(o, SETTING_OUTLIVE_KEY_FILE)[0] != '\0';

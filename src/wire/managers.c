@@ -117,16 +117,20 @@ static int64_t latest_us(const json_t *parent, const char *key)
     return text && time_text_parse(text, &us) == 0 ? us + US_PER_S : INT64_MAX;
 }
 
+/* Returns the entry that owns spec.renewTime, or NULL. */
+static json_t *owner_of_time(const json_t *entries)
+{
+    for (size_t i = 0; i < json_array_size(entries); i++)
+        if (json_object_get(spec_of(json_array_get(entries, i)), RENEW_TIME))
+            return json_array_get(entries, i);
+    return NULL;
+}
+
 /* The time of creation counts, too, since a Lease that was created again from a backup can have the old list. */
 int64_t managers_written_us(const json_t *object)
 {
-    const json_t *entries = entries_of(object);
-    for (size_t i = 0; i < json_array_size(entries); i++) {
-        const json_t *entry = json_array_get(entries, i);
-        if (json_object_get(spec_of(entry), RENEW_TIME))
-            return time_max(latest_us(entry, "time"), latest_us(json_object_get(object, "metadata"), "creationTimestamp"));
-    }
-    return INT64_MAX;
+    const json_t *entry = owner_of_time(entries_of(object));
+    return time_max(latest_us(entry, "time"), latest_us(json_object_get(object, "metadata"), "creationTimestamp"));
 }
 
 bool managers_can_be_short(const json_t *object)
@@ -147,10 +151,7 @@ bool managers_can_be_short(const json_t *object)
 /* Returns the list with only the entry that owns spec.renewTime, and only this field in it. NULL when out of memory. */
 static json_t *short_list(const json_t *entries)
 {
-    size_t i = 0;
-    while (!json_object_get(spec_of(json_array_get(entries, i)), RENEW_TIME))
-        i++;
-    json_t *entry = json_copy(json_array_get(entries, i));
+    json_t *entry = json_copy(owner_of_time(entries));
     if (entry && json_object_set_new(entry, "fieldsV1", json_pack("{s:{s:{}}}", "f:spec", RENEW_TIME)) == 0)
         return json_pack("[o]", entry);
     json_decref(entry);
