@@ -31,7 +31,7 @@ static const char usage[] =
     "--loading: the program of each candidate is still loading, as with --warm;\n"
     "--stopping: the search begins at the renew deadline of a leader that was frozen;\n"
     "--unanswered: it begins with a leader that is about to forget a renewal, which can still be applied;\n"
-    "--authors: the server says who wrote the record, as metadata.managedFields does;\n"
+    "--authors: the server names the author of the record, as metadata.managedFields does;\n"
     "--distinct: two states are two also where only the names of alike candidates have changed places;\n"
     "exit code 0: nothing broken; 1: something is, with the moves that lead there; 2: bad usage or no memory;\n"
     "--slow: requests may take as long as the election lets them, not one tick;\n3: fewer states than "

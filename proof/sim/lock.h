@@ -46,7 +46,7 @@ struct lock_kept {
 enum lock_author { LOCK_BY_LEASEHOLD = RECORD_BY_LEASEHOLD, LOCK_BY_ELECTOR = 3, LOCK_BY_OPERATOR };
 
 struct lock {
-    bool authors; /* says who wrote the record, as metadata.managedFields does; with values only */
+    bool authors; /* names the author of the record, as metadata.managedFields does; with values only */
     /* The present state, in both forms. */
     struct record record; /* ABSENT: there is no object */
     struct record_version version;

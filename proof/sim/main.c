@@ -44,7 +44,7 @@ static void usage(FILE *to)
           "                   (default); bytes (also: service): these and the whole service of each process over its transport, with\n"
           "                   several groups, which share a ConfigMap\n"
           "  --shared         with the other depths: the election writes by turns and in whole seconds, as into a shared object\n"
-          "  --authors        with --depth core: the server says who wrote the record, as metadata.managedFields does\n"
+          "  --authors        with --depth core: the server names the author of the record, as metadata.managedFields does\n"
           "  --outlive        work may outlive an outage by the promises of heirs; implies --authors and --lock lease\n"
           "  --rollouts       --outlive for an hour, in Pods that are rolled out, drained and scaled; bounds each gap in the work\n"
           "  --no-key-file    with one of these two: candidates create the lock, and a leader can be its own heir; with --depth bytes, a\n"

@@ -70,7 +70,7 @@ struct menu {
     enum menu_lock lock; /* only for DEPTH_BYTES */
     enum menu_policy policy;
     bool shared;   /* not for DEPTH_BYTES: the election waits for its turn to write, and writes whole seconds, as in a shared object */
-    bool authors;  /* only for DEPTH_CORE: the server says who wrote the record */
+    bool authors;  /* only for DEPTH_CORE: the server names the author of the record */
     bool outlive;  /* only with authors: work may outlive an outage, see core_heirs.c */
     bool rollouts; /* only with outlive: the candidates are Pods (pods.c), and each gap in the work has a bound (check_gap.c) */
     bool without_key_file; /* only with outlive: candidates create the lock, and a leader can be its own heir */

@@ -119,7 +119,7 @@ class Troubleshooting(Shop):
         subprocess.run("umask 077; head -c 32 /dev/urandom | base64 >key", shell=True, cwd=self.folder, check=True)
         flags = ("--outlive=1h", "--outlive-key-file=key", "--outlive-address=127.0.0.1:0", "--lease-duration=5s")
         leader = self.pod(FIRST, *flags)
-        leader.says("with outlive-key-file nobody creates it")
+        leader.says("with outlive-key-file no candidate creates it")
 
         self.create_lease({"app": "reports"})
         leader.says("leading;")

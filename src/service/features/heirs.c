@@ -280,8 +280,9 @@ static void heirs_look(leasehold_group *g, json_t *object, const struct record *
 static void note_missing_lock(leasehold_group *g)
 {
     if (!election_settings_create_lock(election_settings(&g->election)))
-        lock_warn_group(g->lock, g,
-                        "the lock does not exist, and with outlive-key-file nobody creates it: `leasehold doctor` prints the command");
+        lock_warn_group(
+            g->lock, g,
+            "the lock does not exist, and with outlive-key-file no candidate creates it: `leasehold doctor` prints the command");
     heirs_look(g, NULL, &(struct record){ .kind = RECORD_ABSENT });
 }
 

@@ -1,6 +1,6 @@
 /* What a leader with `--outlive` says of its heirs: in the log, in the metrics and in the lock.
  *
- * Here: the words. Not here: messages (heirs.h), and who becomes an heir (heirs_choice.h). */
+ * Here: the words. Not here: messages (heirs.h), and the choice of heirs (heirs_choice.h). */
 #ifndef LEASEHOLD_SERVICE_FEATURES_HEIRS_REPORT_H
 #define LEASEHOLD_SERVICE_FEATURES_HEIRS_REPORT_H
 
