@@ -53,7 +53,7 @@ static enum election_warning warning_for(const struct election *e, const struct 
     bool warned = e->observed.record.kind == RECORD_HELD && strcmp(e->observed.record.holder, r->holder) == 0 &&
                   election_recorded_lease(e) == lease_ns;
     bool is_long = lease_ns > time_max(e->settings.lease_duration_ns, e->settings.outlive_ns);
-    return is_long && !warned ? ELECTION_WARNING_LONG_LEASE : ELECTION_WARNING_NONE;
+    return is_long && !warned && e->role == ELECTION_ROLE_CANDIDATE ? ELECTION_WARNING_LONG_LEASE : ELECTION_WARNING_NONE;
 }
 
 /* A wait starts when the record is received. Its end never moves earlier, except by a release. */

@@ -8,6 +8,7 @@
 #include "roster/leader_pod.h"
 #include "service/group.h"
 #include "settings/identity.h"
+#include "settings/stop_time.h"
 #include "service/lock.h"
 #include "service/lock_watch.h"
 #include "service/service.h"
@@ -24,8 +25,10 @@ struct plan {
     char identity[LEASEHOLD_IDENTITY_MAX + 1];
 };
 
-static int make_plan(leasehold_service *s, const leasehold_options *o, const char *name, int role, struct plan *ret)
+static int make_plan(leasehold_service *s, leasehold_options *o, const char *name, int role, struct plan *ret)
 {
+    if (role == LEASEHOLD_CANDIDATE && service_has_own_work(s))
+        stop_time_reserve_for_library(o);
     locks_find(o, LOCK_NAMED, s->namespace_, name, &ret->lock);
     if (!locks_group_is_good(o, name, s->error))
         return LEASEHOLD_ERR_ARGUMENT;

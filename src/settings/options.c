@@ -8,10 +8,25 @@
 
 #include "base/nearest.h"
 #include "base/words.h"
+#include "settings/stop_time.h"
+
+/* Derives the lease that a library has with these settings. */
+static void derive_lease(leasehold_options *o)
+{
+    struct election_settings s;
+    leasehold_options of_library = *o;
+    stop_time_reserve_for_library(&of_library);
+    o->lease_duration[0] = '\0';
+    if (options_try_election(&of_library, &s))
+        setting_duration_text(s.lease_duration_ns, o->lease_duration);
+}
 
 leasehold_options *leasehold_options_new(void)
 {
-    return calloc(1, sizeof(leasehold_options));
+    leasehold_options *o = calloc(1, sizeof *o);
+    if (o)
+        derive_lease(o);
+    return o;
 }
 
 static void drop(struct setting_value *value, enum setting_type type)
@@ -61,16 +76,17 @@ static void take_hints(leasehold_options *o, const leasehold_options *from)
             o->locks.former[i] = from->locks.former[i];
 }
 
-/* If a lease duration, a renew deadline or a stop timeout is set, derives the defaults that follow from it. */
+/* Derives the defaults that follow from other settings. */
 static void derive(leasehold_options *o)
 {
     struct election_settings s;
-    o->lease_duration[0] = o->renew_deadline[0] = o->retry_period[0] = '\0';
+    o->renew_deadline[0] = o->retry_period[0] = '\0';
+    derive_lease(o);
+
     bool has_other_defaults =
         o->values[SETTING_LEASE_DURATION].text || o->values[SETTING_RENEW_DEADLINE].text || o->values[SETTING_STOP_TIMEOUT].text;
     if (!has_other_defaults || !options_try_election(o, &s))
         return;
-    setting_duration_text(s.lease_duration_ns, o->lease_duration);
     setting_duration_text(s.renew_deadline_ns, o->renew_deadline);
     setting_duration_text(s.retry_period_ns, o->retry_period);
 }

@@ -214,7 +214,7 @@ struct option_other {
 
 struct leasehold_options {
     struct setting_value values[SETTINGS];
-    /* Derived from the lease duration and the stop timeout if these settings are not set. "": use the default. */
+    /* Derived from other settings, and used if these three are not set. "": use the default. */
     char lease_duration[SETTING_DURATION_MAX], renew_deadline[SETTING_DURATION_MAX], retry_period[SETTING_DURATION_MAX];
     leasehold_log_fn *log;
     void *log_user;

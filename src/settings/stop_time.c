@@ -16,6 +16,11 @@ bool stop_time_peers_limit_lease(const leasehold_options *o)
     return options_dialect(o)->shared || options_number(o, SETTING_PEER_LEASE) > 0;
 }
 
+void stop_time_reserve_for_library(leasehold_options *o)
+{
+    o->traits.drain_ns = ELECTION_DRAIN_USUAL_S * NS_PER_S;
+}
+
 int64_t stop_time_with_hook(const leasehold_options *o, int64_t ns)
 {
     return o->traits.has_hook ? time_sum(ns, ns) : ns;

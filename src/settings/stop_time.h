@@ -15,6 +15,9 @@ enum { STOP_TIME_RESERVE_MAX_S = 280 };
 /* True if other electors may judge our record by their own lease duration, and would not wait for a longer one. */
 bool stop_time_peers_limit_lease(const leasehold_options *o);
 
+/* Gives the work of a library as long to stop as a worker of `run` has by default. Late work costs a library its process. */
+void stop_time_reserve_for_library(leasehold_options *o);
+
 /* Returns how long a stop lasts in which the work has `ns`. A preStop hook has as long before it. */
 int64_t stop_time_with_hook(const leasehold_options *o, int64_t ns);
 

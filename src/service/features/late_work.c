@@ -72,8 +72,7 @@ static void on_update(leasehold_group *g, const struct election_update *u, int64
 static int on_open(leasehold_group *g, const leasehold_options *o)
 {
     struct late_exit *x = g->states[FEATURE_LATE_WORK];
-    (void)o;
-    *x = (struct late_exit){ .group = g, .timer.fn = check };
+    *x = (struct late_exit){ .group = g, .timer.fn = check, .work.chosen_ns = options_number(o, SETTING_STOP_TIMEOUT) };
     return 0;
 }
 
@@ -83,11 +82,9 @@ static void on_close(leasehold_group *g)
     timers_set(&g->service->timers, &x->timer, LEASEHOLD_NEVER);
 }
 
-/* The commands of `leasehold` have their work in other processes. With the test double, the clock says nothing about the work's time. */
 static bool is_used(const leasehold_group *g, const leasehold_options *o)
 {
-    bool has_own_work = g->confirm_stop && !o->traits.always_reports;
-    return has_own_work && g->service->host.kernel_time && options_number(o, SETTING_EXIT_IF_LATE) != 0;
+    return g->confirm_stop && service_has_own_work(g->service) && options_number(o, SETTING_EXIT_IF_LATE) != 0;
 }
 
 const struct feature late_work_feature = {

@@ -1,5 +1,10 @@
 #include "service/features/late_work_rule.h"
 
+static int64_t least_time_ns(const struct late_work *w, const struct election_settings *s)
+{
+    return time_min(s->stop_timeout_ns, w->chosen_ns > 0 ? w->chosen_ns : ELECTION_STOP_TIMEOUT_USUAL_S * NS_PER_S);
+}
+
 void late_work_update(struct late_work *w, const struct election_settings *s, const struct election_update *u, int64_t now_ns)
 {
     /* A program may end the rest of its work at the kill time, and needs a moment to report that. The other half is for the exit. */
@@ -12,8 +17,11 @@ void late_work_update(struct late_work *w, const struct election_settings *s, co
 
     /* A handover has no deadline until a renewal fails, so the time to stop begins again then. A loss adds no time. */
     bool time_begins = u->stop_work && (w->term != u->term || !u->must_kill);
-    if (time_begins)
-        *w = (struct late_work){ .term = u->term, .left_ns = s->stop_timeout_ns + report_ns, .checked_ns = now_ns };
+    if (time_begins) {
+        w->term = u->term;
+        w->left_ns = least_time_ns(w, s) + report_ns;
+        w->checked_ns = now_ns;
+    }
     if (u->stop_work || u->extended)
         w->limit_ns = time_sum(u->kill_at.boot_ns, report_ns);
 }

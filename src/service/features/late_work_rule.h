@@ -1,6 +1,8 @@
 /* When work that was asked to stop counts as late, for the option exit-if-late. Two things must hold:
  *  - Its kill time has passed, so another candidate is about to lead.
- *  - It has had stop-timeout to stop. Only the time in which its process ran counts, so a debugger ends no timely work.
+ *  - It has had a chosen stop-timeout to stop, or else the usual 4 s. The time in which its process was frozen does not count, so a
+ *    debugger ends no timely work. After a freeze or a loss, another candidate may lead meanwhile. So this time does not grow with the
+ *    default lease.
  *
  * Here: the decision, as pure functions of CLOCK_BOOTTIME. Not here: which programs are spared, and the exit (late_work.c). */
 #ifndef LEASEHOLD_SERVICE_FEATURES_LATE_WORK_RULE_H
@@ -15,8 +17,9 @@
 /* Without that thread, a slow event loop looks like a frozen process. So each time between two checks counts, but only up to this. */
 #define LATE_WORK_TURN_NS NS_PER_S
 
-/* Begins with zeros. */
+/* Begins with zeros, except for chosen_ns. */
 struct late_work {
+    int64_t chosen_ns;  /* the option stop-timeout; 0: it is not set */
     uint64_t term;      /* its work was asked to stop, and has not ended; 0: none */
     int64_t limit_ns;   /* before this time, the work is not late */
     int64_t left_ns;    /* of its time to stop, at checked_ns */

@@ -11,13 +11,14 @@
 
 enum { STOP_MS = 10000, KILL_MS = 14200, END_MS = 600000, NEVER = -1 };
 
-static const struct election_settings settings = { .stop_timeout_ns = 4 * NS_PER_S, .kill_margin_ns = 500 * NS_PER_MS };
+static struct election_settings settings;
 static struct late_work work;
 static bool has_thread;
 
 static int forget(void **state)
 {
     (void)state;
+    settings = (struct election_settings){ .stop_timeout_ns = 4 * NS_PER_S, .kill_margin_ns = 500 * NS_PER_MS };
     work = (struct late_work){ .term = 0 };
     has_thread = true;
     return 0;
@@ -106,6 +107,18 @@ static void after_a_loss_the_work_has_its_time_to_stop(void **state)
     assert_int_equal(runs(1000, END_MS), 5250);
 }
 
+static void only_a_chosen_stop_timeout_lengthens_that_time(void **state)
+{
+    (void)state;
+    settings.stop_timeout_ns = 25 * NS_PER_S;
+    loses(1000);
+    assert_int_equal(runs(1000, END_MS), 5250);
+
+    work = (struct late_work){ .chosen_ns = 25 * NS_PER_S };
+    loses(1000);
+    assert_int_equal(runs(1000, END_MS), 26250);
+}
+
 static void a_loss_does_not_renew_that_time(void **state)
 {
     (void)state;
@@ -176,6 +189,7 @@ int main(void)
         cmocka_unit_test_setup(each_renewal_of_a_handover_moves_the_limit, forget),
         cmocka_unit_test_setup(an_outage_adds_no_time_to_a_handover, forget),
         cmocka_unit_test_setup(after_a_loss_the_work_has_its_time_to_stop, forget),
+        cmocka_unit_test_setup(only_a_chosen_stop_timeout_lengthens_that_time, forget),
         cmocka_unit_test_setup(a_loss_does_not_renew_that_time, forget),
         cmocka_unit_test_setup(after_a_breakpoint_the_work_has_its_time_to_stop, forget),
         cmocka_unit_test_setup(single_steps_of_a_debugger_use_up_no_time, forget),

@@ -1,4 +1,5 @@
-/* A program whose work outlasts its term, in virtual time: its kill timer, and the option exit-if-late. The lease is 15 s. */
+/* A program whose work outlasts its term, in virtual time: its kill timer, and the option exit-if-late. The lease is 15 s, unless
+ * a test has the defaults. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -17,13 +18,25 @@ enum { S = 1000, STEP_MS = 50, LEASE_MS = 15 * S, RENEWED_MS = ELECTION_DRAIN_US
 static struct script *w;
 static leasehold_group *g;
 
-static int lead(void **state)
+static void lead_with(const char *const options[])
 {
-    (void)state;
-    w = script_open_with((const char *[]){ "lease-duration", "15s", "stop-timeout", "4s", "extended-events", "yes", NULL });
+    w = script_open_with(options);
     w->s->host.kernel_time = true; /* for exit-if-late */
     g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     script_lead(w);
+}
+
+static int lead(void **state)
+{
+    (void)state;
+    lead_with((const char *[]){ "lease-duration", "15s", "stop-timeout", "4s", "extended-events", "yes", NULL });
+    return 0;
+}
+
+static int lead_by_default(void **state)
+{
+    (void)state;
+    lead_with((const char *[]){ NULL });
     return 0;
 }
 
@@ -145,6 +158,69 @@ static void a_slow_loop_exits(void **state)
     }
 }
 
+/* ---- the default lease ---- */
+
+enum { DEFAULT_LEASE_MS = 37 * S, TERM_MS = 10 * S, USUAL_STOP_MS = ELECTION_STOP_TIMEOUT_USUAL_S * S };
+
+static void in_an_outage_the_work_has_as_long_as_under_run(void **state)
+{
+    (void)state;
+    for (int ms = 0; ms < TERM_MS; ms += STEP_MS) {
+        assert_true(leasehold_group_is_leading(g));
+        script_serve(w, false);
+        script_advance(w, STEP_MS);
+    }
+    assert_false(leasehold_group_is_leading(g));
+
+    struct outcome outcome = never_stop(STEP_MS, false);
+    assert_true(outcome.has_exited);
+    assert_in_range(outcome.lived_ms, RENEWED_MS, DEFAULT_LEASE_MS - TERM_MS - 1);
+}
+
+static void after_a_freeze_the_work_has_only_the_usual_time(void **state)
+{
+    (void)state;
+    pass(DEFAULT_LEASE_MS);
+    struct outcome outcome = never_stop(STEP_MS, false);
+    assert_true(outcome.has_exited);
+    assert_in_range(outcome.lived_ms, USUAL_STOP_MS, USUAL_STOP_MS + S / 2);
+}
+
+static int recorded_lease_s(const char *name, const char *value, bool is_real, bool is_command)
+{
+    w = script_open(name, value);
+    w->s->host.kernel_time = is_real;
+    w->s->options->traits.always_reports = is_command;
+    g = script_group(w, "g", LEASEHOLD_CANDIDATE);
+    script_lead(w);
+
+    int seconds = (int)(election_record(&g->election)->duration_ms / S);
+    leave(NULL);
+    return seconds;
+}
+
+static void only_a_real_library_has_the_longer_lease(void **state)
+{
+    (void)state;
+    assert_int_equal(recorded_lease_s(NULL, NULL, true, false), 37);
+    assert_int_equal(recorded_lease_s(NULL, NULL, false, false), 15); /* the test double */
+    assert_int_equal(recorded_lease_s(NULL, NULL, true, true), 15);   /* the sidecar */
+    assert_int_equal(recorded_lease_s("stop-timeout", "4s", true, false), 15);
+    assert_int_equal(recorded_lease_s("lease-duration", "15s", true, false), 15);
+    assert_int_equal(recorded_lease_s("peer-lease", "15s", true, false), 15);
+}
+
+static void an_observer_does_not_warn_of_that_lease(void **state)
+{
+    (void)state;
+    w = script_open(NULL, NULL);
+    g = script_group(w, "g", LEASEHOLD_OBSERVER);
+    script_answer(w, script_take(w, "GET", "/leases/g"), 200, script_lease("b", 10, DEFAULT_LEASE_MS / S));
+
+    script_event(w, LEASEHOLD_EVENT_LEADER_CHANGED);
+    script_no_event(w);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, lead, leave)
 
 int main(void)
@@ -155,6 +231,10 @@ int main(void)
         TEST(a_late_answer_ends_the_term_and_renews_its_stop),
         TEST(the_process_exits_after_the_last_renewal_of_its_stop),
         TEST(a_slow_loop_exits),
+        cmocka_unit_test_setup_teardown(in_an_outage_the_work_has_as_long_as_under_run, lead_by_default, leave),
+        cmocka_unit_test_setup_teardown(after_a_freeze_the_work_has_only_the_usual_time, lead_by_default, leave),
+        cmocka_unit_test(only_a_real_library_has_the_longer_lease),
+        cmocka_unit_test_teardown(an_observer_does_not_warn_of_that_lease, leave),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -120,13 +120,13 @@ static void values_are_kept_and_put_back(void **state)
 {
     (void)state;
     leasehold_options *o = leasehold_options_new();
-    assert_string_equal(leasehold_options_get(o, "lease-duration"), "15s");
+    assert_string_equal(leasehold_options_get(o, "lease-duration"), "37s");
     assert_int_equal(leasehold_options_set(o, "lease-duration", "20s"), 0);
     assert_string_equal(leasehold_options_get(o, "lease-duration"), "20s");
     assert_int_equal(leasehold_options_set(o, "lease-duration", "20"), LEASEHOLD_ERR_OPTION);
     assert_string_equal(leasehold_options_get(o, "lease-duration"), "20s");
     assert_int_equal(leasehold_options_set(o, "lease-duration", NULL), 0);
-    assert_string_equal(leasehold_options_get(o, "lease-duration"), "15s");
+    assert_string_equal(leasehold_options_get(o, "lease-duration"), "37s");
     assert_string_equal(leasehold_options_get(o, "identity"), "");
     assert_null(leasehold_options_get(o, "port"));
     char longest[LEASEHOLD_IDENTITY_MAX + 2];
@@ -190,7 +190,7 @@ static void a_configmap_has_camels_defaults(void **state)
 {
     (void)state;
     leasehold_options *o = leasehold_options_new();
-    assert_string_equal(leasehold_options_get(o, "lease-duration"), "15s");
+    assert_string_equal(leasehold_options_get(o, "lease-duration"), "37s");
     assert_int_equal(leasehold_options_set(o, "lock", "configmap"), 0);
     static const char *const preset[][2] = {
         { "lease-duration", "20s" },         { "renew-deadline", "15s" }, { "retry-period", "6s" },           { "jitter", "1.2" },

@@ -99,7 +99,7 @@ static void derived_times_can_be_asked_for(void **state)
 static void the_default_lease_grows_with_the_stop_timeout(void **state)
 {
     (void)state;
-    static const char *const rows[][2] = { { "4s", "15s" }, { "4.2s", "15s" }, { "4.3s", "16s" }, { "30s", "42s" }, { NULL, "15s" } };
+    static const char *const rows[][2] = { { "4s", "15s" }, { "4.2s", "15s" }, { "4.3s", "16s" }, { "30s", "42s" }, { NULL, "37s" } };
     leasehold_options *o = leasehold_options_new();
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         assert_int_equal(leasehold_options_set(o, "stop-timeout", rows[i][0]), 0);
@@ -144,7 +144,7 @@ static void the_default_lease_follows_the_renew_deadline(void **state)
 
     leasehold_options *o = leasehold_options_new();
     assert_int_equal(leasehold_options_set(o, "renew-deadline", "40s"), 0);
-    assert_string_equal(leasehold_options_get(o, "lease-duration"), "46s");
+    assert_string_equal(leasehold_options_get(o, "lease-duration"), "1m7s");
     leasehold_options_unref(o);
 }
 
