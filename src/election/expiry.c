@@ -100,8 +100,7 @@ static bool released_without_mark(const struct election *e, const struct record 
     return known->kind == RECORD_HELD && !record_has_valid_mark(known) && !missed_term;
 }
 
-/* fabric8 releases the lock by a duration of 1 s, and keeps the holder. */
-static bool released_with_holder(const struct election *e, const struct record *r)
+bool expiry_released_with_holder(const struct election *e, const struct record *r)
 {
     const struct record *known = &e->observed.record;
     bool same_holder = r->kind == RECORD_HELD && known->kind == RECORD_HELD && strcmp(known->holder, r->holder) == 0;
@@ -163,7 +162,7 @@ struct election_wait expiry_wait(const struct election *e, const struct record *
     bool was_released = known->kind == RECORD_EMPTIED && known->mark.released;
     if (is_release && !edited && !is_missing)
         return (struct election_wait){ .replaces_wait = !was_released };
-    if (released_with_holder(e, r) && !edited)
+    if (expiry_released_with_holder(e, r) && !edited)
         return (struct election_wait){ .replaces_wait = true, .ns = time_from_ms(RELEASED_DURATION_MS) };
 
     /* 3. The holder has ended, with all its work. */

@@ -50,6 +50,13 @@ struct election_wait expiry_wait(const struct election *e, const struct record *
 int64_t expiry_lease_of(const struct election *e, const struct record *r, const struct record_version *version);
 /* Returns true when an earlier process of this place wrote `r`, and has ended with all its work (election_inherit()). */
 bool expiry_left_by_predecessor(const struct election *e, const struct record *r, const struct record_version *version);
+/* Returns true when `r` releases the known record as fabric8 does: by a duration of 1 s, and with the same holder. */
+bool expiry_released_with_holder(const struct election *e, const struct record *r);
+
+/* ---- foreign.c: how long may the work last beside another elector? ---- */
+
+/* Limits all later terms if `r` shows another elector with a shorter lease. Call it before `r` becomes the known record. */
+void foreign_fit(struct election *e, const struct record *r, const struct record_version *version, struct election_update *update);
 
 /* ---- edit.c: has an operator changed the lock? ---- */
 

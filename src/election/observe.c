@@ -99,6 +99,7 @@ bool observe_record(struct election *e, leasehold_time now, enum observe_source 
             update->warning = warning;
 
         wait_for(e, now, record, version);
+        foreign_fit(e, record, version, update);
         if (e->settings.work_is_elsewhere && expiry_left_by_predecessor(e, record, version))
             inherit_work(e, now, record, update);
         e->observed.record = *record;

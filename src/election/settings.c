@@ -46,6 +46,8 @@ int64_t election_settings_outlive_within_ns(const struct election_settings *s, i
 
 int64_t election_settings_long_lease_ns(const struct election_settings *s)
 {
+    if (s->names_no_heirs)
+        return 0;
     if (!s->long_lease_max_ns || s->outlive_ns <= s->long_lease_max_ns)
         return s->outlive_ns;
     return election_settings_outlive_within_ns(s, s->long_lease_max_ns) >= s->lease_duration_ns ? s->long_lease_max_ns : 0;

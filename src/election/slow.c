@@ -17,8 +17,10 @@ void slow_adapt(struct election *e, leasehold_time now, const struct election_ev
 {
     struct election_settings usual = with_added(&e->settings, 0);
     struct election_settings slow = with_added(&usual, election_settings_slow_lease_ns(&usual) - usual.lease_duration_ns);
-    if (election_settings_long_lease_ns(&slow) <= slow.lease_duration_ns)
+    if (election_settings_long_lease_ns(&slow) <= slow.lease_duration_ns) {
+        e->settings = usual; /* it may have given up its heirs in this step */
         return;
+    }
 
     /* Not while another candidate holds the lock: an heir must send its promises at the usual pace. */
     bool is_free = e->observed.knows && (e->writes.ours || time_reached_by_all(now, e->observed.wait_until));

@@ -45,6 +45,11 @@ static const struct row {
 
 /* ---- the facts ---- */
 
+void stop_note_term(struct stop_facts *f, int64_t stop_at, int64_t kill_at)
+{
+    f->reserved_ns = stop_at > 0 ? time_max(kill_at - stop_at, 0) : 0;
+}
+
 void stop_note_cause(struct stop_facts *f, enum stop_cause cause, int64_t now)
 {
     if (cause == STOP_NO_CAUSE || f->came_at[cause] != 0)
@@ -145,8 +150,12 @@ static int64_t hook_until(const struct supervisor_options *o, const struct stop_
     if (f->hook_began_at == 0)
         return 0;
 
-    int64_t share_end = time_min(f->hook_began_at + o->hook_share_ns, halfway_to_kill(f->hook_began_at, kill_at));
-    int64_t until = time_min(earliest_period_end(o, f), time_max(kill_at - o->after_hook_ns, share_end));
+    /* Beside another elector, a term reserves less than the options say (election/foreign.c). Hook and worker then share that time. */
+    bool is_shortened = f->reserved_ns > 0 && f->reserved_ns < o->after_hook_ns - SUPERVISOR_KILL_LEAD_NS;
+    int64_t after_ns = is_shortened ? f->reserved_ns : o->after_hook_ns, share_ns = is_shortened ? after_ns / 2 : o->hook_share_ns;
+
+    int64_t share_end = time_min(f->hook_began_at + share_ns, halfway_to_kill(f->hook_began_at, kill_at));
+    int64_t until = time_min(earliest_period_end(o, f), time_max(kill_at - after_ns, share_end));
     if (f->hook_ended_at != 0)
         until = time_min(until, f->hook_ended_at + SUPERVISOR_HOOK_GAP_NS);
     return f->hook_cut_at != 0 ? time_min(until, f->hook_cut_at) : until;

@@ -26,6 +26,7 @@ struct stop_facts {
     int64_t came_at[STOP_CAUSES];
     enum stop_cause first;
     int64_t kill_at_in_outage; /* before the renewal that has ended the outage */
+    int64_t reserved_ns;       /* from stop_at to kill_at; 0: there is no term */
 
     /* CMD. */
     bool awaits_turn;       /* with --warm: it runs on standby */
@@ -53,6 +54,9 @@ struct stop_times {
     int64_t late_at;     /* the late signal (leftovers.h) */
     int64_t kill_by;     /* the time to stop is over */
 };
+
+/* Notes the first deadlines of a term. A `stop_at` of 0 means that there is none. */
+void stop_note_term(struct stop_facts *f, int64_t stop_at, int64_t kill_at);
 
 /* Notes a cause, unless it is STOP_NO_CAUSE or known. */
 void stop_note_cause(struct stop_facts *f, enum stop_cause cause, int64_t now);

@@ -95,7 +95,7 @@ void heirs_log(struct heirs *h)
     int64_t now_ns = service_now(h->group->service).boot_ns;
     int64_t long_ns = election_settings_long_lease_ns(election_settings(e));
     char left[SETTING_DURATION_MAX], condition[CONDITION_TEXT_MAX];
-    if (!long_ns) /* a job with a short interval wants no heirs */
+    if (!long_ns) /* a job with a short interval wants no heirs, nor does a leader beside another elector */
         return;
 
     if (memcmp(h->logged, heir, sizeof h->logged) != 0) {

@@ -45,6 +45,17 @@ static void no_term_counts_from_a_write_with_the_short_lease(void **state)
     AT (6.4) { acknowledged(12); starts_leading(12); }
 }
 
+static void the_lease_becomes_short_again_beside_another_elector(void **state)
+{
+    SHORT(60);
+    struct record other = stage_held("other", 5, 1);
+    AT (0) { begins(); watch_stands(); }
+    AT (2.5) { reads(released, 10); writes_lease(15); }
+    AT (3) { conflict(); asks_read(); }
+    AT (5.5) { reads(other, 11); assert_true(S->u.gave_up_heirs); }
+    AT (25) { clock_ticks(); asks_write(ELECTION_ACQUIRE, 11); writes_lease(5); }
+}
+
 /* A quick read says nothing about the next write. */
 static void the_lease_stays_long_if_only_writes_are_slow(void **state)
 {
@@ -159,6 +170,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_term_begins_with_a_longer_lease_which_ends_when_the_server_is_quick),
         cmocka_unit_test(no_term_counts_from_a_write_with_the_short_lease),
+        cmocka_unit_test(the_lease_becomes_short_again_beside_another_elector),
         cmocka_unit_test(the_lease_stays_long_if_only_writes_are_slow),
         cmocka_unit_test(it_warns_if_writes_are_too_slow_for_the_longer_lease),
         cmocka_unit_test(a_write_that_was_refused_long_ago_does_not_lengthen_the_lease),

@@ -123,6 +123,7 @@ static void fork_cmd(struct fake_keeper *k, const struct supervisor_message *m)
     k->latest_exec = time_min(k->kill_at - SUPERVISOR_KILL_LEAD_NS, m->latest_start_boot_ns > 0 ? m->latest_start_boot_ns : INT64_MAX);
     k->grace_at = INT64_MAX;
     k->stop = (struct stop_facts){ .awaits_turn = k->options->warm, .run_began_at = k->opened_ns };
+    stop_note_term(&k->stop, m->stop_at_boot_ns, m->kill_at_boot_ns);
     k->outcome = SUPERVISOR_OUTCOME_NONE;
     k->reason = SUPERVISOR_REASON_NONE;
     k->wait_status = 0;
@@ -333,6 +334,7 @@ static void on_turn(struct fake_keeper *k, const struct supervisor_message *m)
         on_deadline(k, m->kill_at_boot_ns, m->stop_at_boot_ns);
         k->start = m->start;
         k->stop.awaits_turn = false;
+        stop_note_term(&k->stop, m->stop_at_boot_ns, m->kill_at_boot_ns);
         begin_work(k);
         send(k, SUPERVISOR_WORK_STARTED, k->term, 0);
     }
