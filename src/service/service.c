@@ -105,16 +105,22 @@ static int next_event(leasehold_service *s, const leasehold_event **ret)
     return 1;
 }
 
-int leasehold_service_next_event(leasehold_service *s, const leasehold_event **ret)
+int service_next_event(leasehold_service *s, const leasehold_event **ret)
 {
-    if (!s || !ret)
-        return service_refuse(s, "ret");
     int result = mutex_lock(s->mutex);
     if (result < 0)
         return result;
     result = next_event(s, ret);
     mutex_unlock(s->mutex);
     return result;
+}
+
+int leasehold_service_next_event(leasehold_service *s, const leasehold_event **ret)
+{
+    if (!s || !ret)
+        return service_refuse(s, "ret");
+    atomic_store(&s->is_polled, false); /* it has an event loop of its own */
+    return service_next_event(s, ret);
 }
 
 /* ---- turns ---- */

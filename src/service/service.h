@@ -26,6 +26,9 @@ int service_new(const struct service_host *host, const leasehold_options *option
  * longer do anything. The transport must still work. Do not call this in a forked child. Accepts NULL. Returns NULL. */
 leasehold_service *service_free(leasehold_service *s);
 
+/* As leasehold_service_next_event(), for the library's own loops. Call it without the mutex. */
+int service_next_event(leasehold_service *s, const leasehold_event **ret);
+
 /* The CLOCK_BOOTTIME at which service_run() must be called next; 0: now; LEASEHOLD_NEVER: not until something happens. */
 int64_t service_deadline(const leasehold_service *s);
 

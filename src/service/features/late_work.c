@@ -4,12 +4,16 @@
  * needs a service that runs.
  *
  * Here: which programs are spared, and the exit. Not here: when work is late (late_work_rule.h). */
+#include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sysexits.h>
 #include <unistd.h>
 
+#include "base/clock.h"
+#include "base/proc.h"
 #include "service/features/late_work_rule.h"
 #include "service/group.h"
 
@@ -47,12 +51,28 @@ static _Noreturn void end_process(const leasehold_group *g)
     _exit(EX_TEMPFAIL);
 }
 
+/* Without the service's thread, any thread of the program may call this. Its times would say nothing. */
+static struct late_work_usage read_usage(const leasehold_service *s)
+{
+    char text[96];
+    struct late_work_usage usage = { .delayed_ns = -1 };
+    if (!s->has_thread)
+        return usage;
+
+    /* The time on a processor, the time in its queue, and the number of turns. A kernel that does not count them writes zeros. */
+    char *end = text;
+    if (proc_read(AT_FDCWD, "/proc/thread-self/schedstat", text, sizeof text) > 0 && strtoll(text, &end, 10) > 0)
+        usage.delayed_ns = strtoll(end, nullptr, 10);
+    usage.cpu_ns = clock_ns(CLOCK_PROCESS_CPUTIME_ID);
+    return usage;
+}
+
 static void check(struct timer *timer)
 {
     struct late_exit *x = HEAP_OWNER(timer, struct late_exit, timer);
     leasehold_group *g = x->group;
 
-    if (!late_work_check(&x->work, service_now(g->service).boot_ns, g->service->has_thread))
+    if (!late_work_check(&x->work, service_now(g->service).boot_ns, read_usage(g->service), g->service->has_thread))
         timers_set(&g->service->timers, timer, late_work_deadline(&x->work));
     else if (is_known_to_work(g, x->work.term))
         end_process(g);
@@ -62,7 +82,7 @@ static void on_update(leasehold_group *g, const struct election_update *u, int64
 {
     struct late_exit *x = g->states[FEATURE_LATE_WORK];
     int64_t before_ns = late_work_deadline(&x->work);
-    late_work_update(&x->work, election_settings(&g->election), u, now_ns);
+    late_work_update(&x->work, election_settings(&g->election), u, now_ns, u->stop_work ? read_usage(g->service) : x->work.usage);
 
     /* Work that check() has spared stays spared. Its program may read the events of that term much later, and must be able to answer. */
     if (late_work_deadline(&x->work) != before_ns)

@@ -120,6 +120,18 @@ static void polls_and_then_waits(leasehold_service *s)
     assert_int_equal(leasehold_service_idle(s, 1), 1);
 }
 
+static void waits_and_then_polls(leasehold_service *s)
+{
+    assert_int_equal(leasehold_service_idle(s, 1), 1);
+    polls(s);
+}
+
+static void polls_and_then_reads_events(leasehold_service *s)
+{
+    polls(s);
+    reads_events(s);
+}
+
 static int leave_loop(void *user, const leasehold_event *e)
 {
     (void)user;
@@ -132,6 +144,12 @@ static void polls_and_then_runs(leasehold_service *s)
     polls(s);
     assert_int_equal(leasehold_group_open(NULL, s, "other", LEASEHOLD_CANDIDATE, NULL), 0);
     assert_int_equal(leasehold_service_run(s, leave_loop, NULL), 1);
+}
+
+static void runs_and_then_polls(leasehold_service *s)
+{
+    assert_int_equal(leasehold_service_run(s, leave_loop, NULL), 1);
+    polls(s);
 }
 
 static void exit_wrongly(void)
@@ -190,6 +208,9 @@ int main(void)
         PROGRAM("a_full_stderr_does_not_prevent_the_exit", .begin = fills_stderr, .status = EXIT_LATE),
         PROGRAM("a_step_after_a_wait_is_work", .begin = polls_and_then_waits, .status = EXIT_LATE),
         PROGRAM("an_event_loop_ends_the_polling", .begin = polls_and_then_runs, .status = EXIT_LATE),
+        PROGRAM("a_loop_that_skips_a_wait_is_no_plugin", .begin = waits_and_then_polls, .status = EXIT_LATE),
+        PROGRAM("nor_is_one_that_has_run_the_service", .begin = runs_and_then_polls, .status = EXIT_LATE),
+        PROGRAM("nor_is_one_with_its_own_event_loop", .begin = polls_and_then_reads_events, .status = EXIT_LATE),
         PROGRAM("a_plugin_that_polls_is_spared", .begin = polls, .status = EXIT_SPARED),
         PROGRAM("a_program_that_reads_no_events_is_spared", .begin = reads_nothing, .status = EXIT_SPARED),
         PROGRAM("a_command_is_spared", .begin = reads_events, .is_command = true, .status = EXIT_SPARED),

@@ -13,6 +13,7 @@ enum { STOP_MS = 10000, KILL_MS = 14200, END_MS = 600000, NEVER = -1 };
 
 static struct election_settings settings;
 static struct late_work work;
+static struct late_work_usage usage;
 static bool has_thread;
 
 static int forget(void **state)
@@ -20,6 +21,7 @@ static int forget(void **state)
     (void)state;
     settings = (struct election_settings){ .stop_timeout_ns = 4 * NS_PER_S, .kill_margin_ns = 500 * NS_PER_MS };
     work = (struct late_work){ .term = 0 };
+    usage = (struct late_work_usage){ .delayed_ns = NS_PER_S, .cpu_ns = NS_PER_S };
     has_thread = true;
     return 0;
 }
@@ -28,7 +30,7 @@ static void update(int ms, struct election_update u, int kill_ms)
 {
     u.term = u.term ? u.term : 1;
     u.kill_at.boot_ns = kill_ms * NS_PER_MS;
-    late_work_update(&work, &settings, &u, ms * NS_PER_MS);
+    late_work_update(&work, &settings, &u, ms * NS_PER_MS, usage);
 }
 
 static void asks(int ms, int kill_ms)
@@ -46,7 +48,7 @@ static int64_t runs(int from_ms, int until_ms)
 {
     int64_t now_ns;
     while ((now_ns = time_max(late_work_deadline(&work), from_ms * NS_PER_MS)) <= until_ms * NS_PER_MS)
-        if (late_work_check(&work, now_ns, has_thread))
+        if (late_work_check(&work, now_ns, usage, has_thread))
             return now_ns / NS_PER_MS;
     return NEVER;
 }
@@ -158,6 +160,53 @@ static void a_delayed_check_counts_up_to_the_limit(void **state)
     assert_int_equal(runs(frozen_ms + 1, END_MS), frozen_ms + 1 + 4250);
 }
 
+/* Each check waits for `delay_ms`, while other threads use a fiftieth of a processor. Returns when the work is found late, or NEVER. */
+static int64_t runs_throttled(int delay_ms)
+{
+    for (int64_t now_ns; (now_ns = late_work_deadline(&work) + delay_ms * NS_PER_MS) < END_MS * NS_PER_MS;) {
+        usage.delayed_ns += usage.delayed_ns >= 0 ? delay_ms * NS_PER_MS : 0;
+        usage.cpu_ns += delay_ms * NS_PER_MS / 50;
+        if (late_work_check(&work, now_ns, usage, has_thread))
+            return now_ns / NS_PER_MS;
+    }
+    return NEVER;
+}
+
+static void the_time_under_a_cpu_limit_counts(void **state)
+{
+    const int delays_ms[] = { 201, 900, 3000 };
+    for (size_t i = 0; i < sizeof delays_ms / sizeof *delays_ms; i++) {
+        forget(state);
+        loses(0);
+        assert_in_range(runs_throttled(delays_ms[i]), 4250, 4250 + delays_ms[i] + 100);
+    }
+}
+
+static void a_freeze_of_a_busy_and_throttled_process_does_not_count(void **state)
+{
+    (void)state;
+    loses(0);
+    usage.delayed_ns += 500 * NS_PER_MS;
+    usage.cpu_ns += 2 * NS_PER_S;
+    assert_int_equal(runs(60000, END_MS), 60000 - 500 + 4250);
+}
+
+static void without_the_kernels_delay_a_busy_process_counts_as_a_slow_loop(void **state)
+{
+    (void)state;
+    usage.delayed_ns = -1;
+    loses(0);
+    assert_in_range(runs_throttled(900), 4250, 5250);
+
+    const int freeze_ms = 60000, busy_ms = freeze_ms / LATE_WORK_BUSY_PART;
+    for (int cpu_ms = busy_ms - 1; cpu_ms <= busy_ms; cpu_ms++) {
+        work = (struct late_work){ .term = 0 };
+        loses(0);
+        usage.cpu_ns += cpu_ms * NS_PER_MS;
+        assert_int_equal(runs(freeze_ms, END_MS), freeze_ms + 4250 - (cpu_ms == busy_ms ? LATE_WORK_TURN_NS / NS_PER_MS : 0));
+    }
+}
+
 static void without_a_thread_a_long_turn_counts_up_to_the_limit(void **state)
 {
     (void)state;
@@ -194,6 +243,9 @@ int main(void)
         cmocka_unit_test_setup(after_a_breakpoint_the_work_has_its_time_to_stop, forget),
         cmocka_unit_test_setup(single_steps_of_a_debugger_use_up_no_time, forget),
         cmocka_unit_test_setup(a_delayed_check_counts_up_to_the_limit, forget),
+        cmocka_unit_test_setup(the_time_under_a_cpu_limit_counts, forget),
+        cmocka_unit_test_setup(a_freeze_of_a_busy_and_throttled_process_does_not_count, forget),
+        cmocka_unit_test_setup(without_the_kernels_delay_a_busy_process_counts_as_a_slow_loop, forget),
         cmocka_unit_test_setup(without_a_thread_a_long_turn_counts_up_to_the_limit, forget),
         cmocka_unit_test_setup(each_term_has_its_own_time, forget),
     };
