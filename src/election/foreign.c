@@ -1,5 +1,5 @@
-/* Another elector may wait for its own lease duration instead of the one in our record, as fabric8 and the Python client do. Once it has
- * shown itself, our work must not rely on more than it has (docs/internals/design.md, "Beside another elector"). */
+/* Another elector may wait for its own lease duration instead of the one in our record, as the Python client and fabric8 7.4 do. Once it
+ * has shown itself, our work must not rely on more than it has (docs/reference/deadlines.md, "Beside another elector"). */
 #include "election/internal.h"
 
 /* An elector writes a new renew time with each record. An operator who only replaces the holder or the mark does not. */

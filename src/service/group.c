@@ -215,9 +215,9 @@ static void report_warning(leasehold_group *g, const struct election_update *u)
     lock_warn_group(g->lock, g, text);
 }
 
-static void log_other_elector(leasehold_group *g, const struct election_update *u)
+static void report_other_elector(leasehold_group *g, const struct election_update *u)
 {
-    char theirs[SETTING_DURATION_MAX], ours[SETTING_DURATION_MAX];
+    char text[MESSAGE_MAX], theirs[SETTING_DURATION_MAX], ours[SETTING_DURATION_MAX];
     const struct election_settings *s = election_settings(&g->election);
     const struct record *r = election_record(&g->election);
     int64_t theirs_ns = election_foreign_lease(&g->election, r);
@@ -225,11 +225,12 @@ static void log_other_elector(leasehold_group *g, const struct election_update *
     setting_duration_text(theirs_ns, theirs);
     setting_duration_text(s->judged_lease_ns, ours);
 
-    service_log(g->service, LEASEHOLD_LOG_WARNING,
-                "%s: another elector (%.80s) has a lease of %s, and may not wait for a longer one: in an outage, our work now ends within "
-                "%s%s; a restart lifts this once that elector is gone%s",
-                g->name, r->holder, theirs, ours, u->gave_up_heirs ? ", and has no heirs" : "",
-                is_still_shorter ? "; until then, set peer-lease to that elector's lease, or both can work at once" : "");
+    snprintf(text, sizeof text,
+             "another elector (%.80s) has a lease of %s, and may not wait for a longer one: in an outage, our work now ends within %s%s; a "
+             "restart lifts this once that elector is gone%s",
+             r->holder, theirs, ours, u->gave_up_heirs ? ", and has no heirs" : "",
+             is_still_shorter ? "; until then, set peer-lease to that elector's lease, or both can work at once" : "");
+    service_warn(g->service, g, g->name, NULL, text);
 }
 
 /* Reports the results of a step, in the order of struct election_update. */
@@ -250,7 +251,7 @@ static void report(leasehold_group *g, const struct election_update *u, bool ext
     if (u->leader_changed)
         report_leader(g);
     if ((u->gave_up_growth || u->gave_up_heirs) && !g->never_leads)
-        log_other_elector(g, u);
+        report_other_elector(g, u);
     if (u->warning != ELECTION_WARNING_NONE && !g->never_leads)
         report_warning(g, u);
     if (u->closed) {

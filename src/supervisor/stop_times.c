@@ -150,8 +150,9 @@ static int64_t hook_until(const struct supervisor_options *o, const struct stop_
     if (f->hook_began_at == 0)
         return 0;
 
-    /* Beside another elector, a term reserves less than the options say (election/foreign.c). Hook and worker then share that time. */
-    bool is_shortened = f->reserved_ns > 0 && f->reserved_ns < o->after_hook_ns - SUPERVISOR_KILL_LEAD_NS;
+    /* Beside another elector, a term reserves less than the options say (election/foreign.c). Hook and worker then share that time.
+     * With --on-outage=pause, the reserve is only for the freeze. */
+    bool is_shortened = !o->pause && f->reserved_ns > 0 && f->reserved_ns < o->after_hook_ns - SUPERVISOR_KILL_LEAD_NS;
     int64_t after_ns = is_shortened ? f->reserved_ns : o->after_hook_ns, share_ns = is_shortened ? after_ns / 2 : o->hook_share_ns;
 
     int64_t share_end = time_min(f->hook_began_at + share_ns, halfway_to_kill(f->hook_began_at, kill_at));

@@ -1,5 +1,6 @@
 leasehold_unit_test(election rules)
 leasehold_unit_test(election authors)
+leasehold_unit_test(election foreign)
 leasehold_unit_test(election frees)
 leasehold_unit_test(election settings)
 leasehold_unit_test(election table)

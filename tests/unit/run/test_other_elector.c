@@ -277,14 +277,13 @@ static void a_restart_lifts_the_limit(void **)
 
 static void an_operator_who_replaces_the_holder_is_no_elector(void **)
 {
-    in_pods = true;
     start(a, "g");
     pass(SETTLE_MS);
     stage_patch_lease(&stage, "g", "{\"spec\":{\"holderIdentity\":\"nobody\",\"leaseDurationSeconds\":5}}");
     AWAIT(!works(a), S);
     AWAIT(works(a), LONG_MS);
     pass(SETTLE_MS);
-    EXPECT(has_heirs() && !strstr(logged, "another elector"));
+    assert_in_range(time_to_stop_ms(), SAVE_MS - S, SAVE_MS + S);
 }
 
 static void the_release_of_fabric8_is_no_short_lease(void **)

@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -221,6 +222,19 @@ static void an_observer_does_not_warn_of_that_lease(void **state)
     script_no_event(w);
 }
 
+/* Python and Go log only what arrives as an event. */
+static void a_library_reports_that_another_elector_shortens_that_time(void **state)
+{
+    (void)state;
+    w = script_open(NULL, NULL);
+    w->s->host.kernel_time = true;
+    g = script_group(w, "g", LEASEHOLD_CANDIDATE);
+    script_answer(w, script_take(w, "GET", "/leases/g"), 200, script_lease("b", 10, LEASE_MS / S));
+
+    script_event(w, LEASEHOLD_EVENT_LEADER_CHANGED);
+    assert_non_null(strstr(leasehold_event_text(script_event(w, LEASEHOLD_EVENT_WARNING)), "our work now ends within 15s"));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, lead, leave)
 
 int main(void)
@@ -235,6 +249,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(after_a_freeze_the_work_has_only_the_usual_time, lead_by_default, leave),
         cmocka_unit_test(only_a_real_library_has_the_longer_lease),
         cmocka_unit_test_teardown(an_observer_does_not_warn_of_that_lease, leave),
+        cmocka_unit_test_teardown(a_library_reports_that_another_elector_shortens_that_time, leave),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
