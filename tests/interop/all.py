@@ -10,7 +10,7 @@ import pathlib
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 # In the order in which they begin: the longest first.
 NAMES = ("mixed_fleets", "camel_example", "spring_example", "camel_control", "camel_lock", "outages", "pauses", "copies", "dev_clients",
-         "strange_hands", "stages", "kubectl",
+         "strange_hands", "stages", "shorter_leases", "kubectl",
          "controller_runtime", "orders", "pasted_blocks", "removals", "update_blocks", "inject_live", "stay_wrapped", "headless", "live", "first_step", "gitops",
          "inject_recreate", "own_patches",
          "argocd_plugin", "zones", "credentials", "rights", "releases", "configmap", "members", "hosts", "bindings", "same_answers", "same_writes",

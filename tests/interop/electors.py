@@ -29,6 +29,15 @@ def class_path():
     return subprocess.run([HERE / "build-camel.sh"], stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
 
 
+def old_class_path():
+    """Of the same program with fabric8 7.4."""
+    pom = HERE / "old-fabric8/pom.xml"
+    with made_of(pom) as (place, missing):
+        if missing:
+            subprocess.run(["mvn", "-q", "-B", "-f", pom, "dependency:copy-dependencies", "-DincludeScope=runtime", f"-DoutputDirectory={place}"], check=True)
+    return f"{class_path().partition(':')[0]}:{place}/*"
+
+
 def node_modules():
     """Of npm's elector."""
     with made_of(HERE / "npm-client/package.json") as (place, missing):
@@ -62,14 +71,18 @@ def client_go(program, *more):
     return command
 
 
-def java(stand, *words):
+def java(stand, *words, classes=class_path):
     times = map(milliseconds, (stand.lease_s, stand.deadline_s, stand.retry_s))
-    return ["env", f"KUBECONFIG={stand.kubeconfig}", "java", "-Xshare:auto", "-XX:TieredStopAtLevel=1", "-cp", class_path(), *words, *times,
+    return ["env", f"KUBECONFIG={stand.kubeconfig}", "java", "-Xshare:auto", "-XX:TieredStopAtLevel=1", "-cp", cached(classes), *words, *times,
             stand.stamper, stand.stamps]
 
 
 def fabric8(stand):
     return java(stand, "Fabric8Elector", "lease", stand.identity, stand.lock)
+
+
+def old_fabric8(stand):
+    return java(stand, "Fabric8Elector", "lease", stand.identity, stand.lock, classes=old_class_path)
 
 
 def camel(stand):

@@ -2,8 +2,9 @@
 
 usage: elect.py KUBECONFIG lease|configmap NAME IDENTITY [STAMPER STAMPS]
 
-With a STAMPER, that worker runs while it believes that it leads, and it stands again after a loss.
+With a STAMPER, that worker runs while it believes that it leads, and it stands again after a loss. LEASE_SECONDS sets its lease.
 """
+import os
 import signal
 import subprocess
 import sys
@@ -16,6 +17,7 @@ from kubernetes.leaderelection.resourcelock.leaselock import LeaseLock
 
 kubeconfig, kind, name, identity = sys.argv[1:5]
 stamper = sys.argv[5:]
+lease_s = int(os.environ.get("LEASE_SECONDS", "6"))
 workers = []
 # The client calls started() in a thread of its own.
 beginning, ending = threading.Lock(), threading.Event()
@@ -41,7 +43,7 @@ config.load_kube_config(config_file=kubeconfig)
 try:
     while True:
         lock = {"lease": LeaseLock, "configmap": ConfigMapLock}[kind](name, "default", identity)
-        leaderelection.LeaderElection(electionconfig.Config(lock, lease_duration=6, renew_deadline=4, retry_period=1,
+        leaderelection.LeaderElection(electionconfig.Config(lock, lease_duration=lease_s, renew_deadline=4, retry_period=1,
                                                             onstarted_leading=started, onstopped_leading=stopped)).run()
         if not stamper:
             break
