@@ -32,14 +32,24 @@ def cached(build: pathlib.Path, name: str) -> str:
     return found[1]
 
 
+def prepare(build: pathlib.Path, handovers: int, folder: pathlib.Path) -> list[list[str]]:
+    """Compiles the program in C, and returns the commands of both programs."""
+    subprocess.run([os.environ.get("CC", "cc"), "-O2", f"-I{HERE.parent}/include", str(HERE / "ratios.c"), "-o", str(folder / "ratios"),
+                    f"-L{build}/src/library", "-lleasehold"], check=True)
+    return [[str(folder / "ratios"), str(handovers)], [sys.executable, str(HERE / "ratios_program.py"), str(handovers)]]
+
+
+def environment_of(build: pathlib.Path, folder: pathlib.Path) -> dict[str, str]:
+    return {"KUBECONFIG": str(folder / "kubeconfig"), "LD_LIBRARY_PATH": str(build / "src/library"), "PYTHONDONTWRITEBYTECODE": "1",
+            "PYTHONPATH": cached(build, "CMAKE_HOME_DIRECTORY") + "/bindings/python/src"}
+
+
 def medians(build: pathlib.Path, server: pathlib.Path, commands: Sequence[Sequence[str]], folder: pathlib.Path) -> dict[str, float]:
     """One round: the microseconds of each measure."""
-    environment = {"KUBECONFIG": str(folder / "kubeconfig"), "LD_LIBRARY_PATH": str(build / "src/library"), "PYTHONDONTWRITEBYTECODE": "1",
-                   "PYTHONPATH": cached(build, "CMAKE_HOME_DIRECTORY") + "/bindings/python/src"}
     values = collections.defaultdict(list)
     with DevServer(server, kubeconfig=folder / "kubeconfig", stderr=subprocess.DEVNULL):
         for command in commands:
-            printed = subprocess.check_output(command, env=environment, text=True, timeout=ROUND_S)
+            printed = subprocess.check_output(command, env=environment_of(build, folder), text=True, timeout=ROUND_S)
             for name, value in map(str.split, printed.splitlines()):
                 values[name].append(float(value))
     return {name: statistics.median(each) for name, each in values.items()}
@@ -58,9 +68,7 @@ def main() -> None:
     rounds: dict[str, list[dict[str, float]]] = {age: [] for age in builds}
     with tempfile.TemporaryDirectory(prefix="leasehold-bench-") as scratch:
         folder = pathlib.Path(scratch)
-        subprocess.run([os.environ.get("CC", "cc"), "-O2", f"-I{HERE.parent}/include", str(HERE / "ratios.c"), "-o", str(folder / "ratios"),
-                        f"-L{builds['old']}/src/library", "-lleasehold"], check=True)
-        commands = [[str(folder / "ratios"), str(options.handovers)], [sys.executable, str(HERE / "ratios_program.py"), str(options.handovers)]]
+        commands = prepare(builds["old"], options.handovers, folder)
         for number in range(options.rounds):
             for age in sorted(builds, reverse=number % 2 == 0):
                 rounds[age].append(medians(builds[age], builds["new"] / "leasehold", commands, folder))

@@ -12,13 +12,17 @@ HOLD_OFF_S, TERM_S = 0.05, 0.1  # so the former leader stands by again before th
 
 async def main(handovers: int) -> None:
     resigned_at: list[float] = []
+    leaders: list[leasehold.Group] = []
+    first_leads = asyncio.Event()
 
     async def work(term: leasehold.Term) -> None:
-        if resigned_at:
-            print("asyncio_handover", (time.monotonic() - resigned_at[-1]) * 1e6)
-        else:
+        if not leaders:
             for seconds in timeit.repeat(term.check, number=CALLS, repeat=BATCHES):
                 print("python_check", seconds * 1e6 / CALLS)
+        elif term.group is not leaders[-1]:  # on a busy machine, the standby can be too slow
+            print("asyncio_handover", (time.monotonic() - resigned_at[-1]) * 1e6)
+        leaders.append(term.group)
+        first_leads.set()
 
         await asyncio.sleep(TERM_S)
         if len(resigned_at) == handovers:
@@ -29,8 +33,13 @@ async def main(handovers: int) -> None:
             term.group.resign(HOLD_OFF_S)
         await asyncio.Event().wait()
 
+    async def join() -> None:
+        """The loser of a race for the new Lease would wait for up to 80 ms at the next free lock, and so for longer than the hold-off."""
+        await first_leads.wait()
+        await second.lead("python", work)
+
     async with leasehold.AsyncService() as first, leasehold.AsyncService() as second:
-        await asyncio.gather(first.lead("python", work), second.lead("python", work))
+        await asyncio.gather(first.lead("python", work), join())
 
 
 if __name__ == "__main__":
