@@ -17,6 +17,7 @@ import time
 from collections.abc import Iterator, Mapping
 from datetime import UTC, datetime
 
+from support.cgroups import cpu_limit
 from support.process import wait_for
 from support.proxy import Proxy
 from support.server import DevServer
@@ -26,7 +27,6 @@ PATIENCE_S = 60
 RECOVERY_S = 12  # longer than a term without a renewal
 WINDOW_CLOSED_S = 12  # the connections that the acquisitions have opened are closed again
 LOAD_S, FAULT_AFTER_S = 30, 8
-CGROUPS = pathlib.Path("/sys/fs/cgroup")
 FRONT = pathlib.Path(__file__).resolve().parents[1] / "tests" / "tls_front.py"
 
 
@@ -39,28 +39,6 @@ class Load:
     busy_threads: int = 0  # of the application, within that limit
     freezes: bool = False  # all open connections hang for good
     scheme: str = "https"
-
-
-@contextlib.contextmanager
-def cpu_limit(load: Load, pids: list[int]) -> Iterator[None]:
-    """The highest weight lets the processes use their quota at the start of each period, also on a busy machine."""
-    has_v1 = (CGROUPS / "cpu" / "cpu.shares").exists()
-    parent, quota_us = CGROUPS / "cpu" if has_v1 else CGROUPS, load.millicores * load.period_ms
-    period_us = load.period_ms * 1000
-    files: dict[str, object] = (
-        {"cpu.cfs_period_us": period_us, "cpu.cfs_quota_us": quota_us, "cpu.shares": 262144} if has_v1 else
-        {"cpu.max": f"{quota_us} {period_us}", "cpu.weight": 10000})
-    cgroup = pathlib.Path(tempfile.mkdtemp(prefix="leasehold-bench-", dir=parent))
-    try:
-        for name, value in files.items():
-            (cgroup / name).write_text(str(value))
-        for pid in pids:
-            (cgroup / "cgroup.procs").write_text(str(pid))
-        yield
-    finally:
-        for member in (cgroup / "cgroup.procs").read_text().split():
-            (parent / "cgroup.procs").write_text(member)
-        cgroup.rmdir()
 
 
 @contextlib.contextmanager
@@ -77,7 +55,7 @@ def apply(load: Load, pid: int, server: DevServer, proxy: Proxy) -> None:
     with contextlib.ExitStack() as stack:
         spinners = [stack.enter_context(running(["/bin/sh", "-c", "while :; do :; done"], {}, subprocess.DEVNULL)) for _ in range(load.busy_threads)]
         if load.millicores:
-            stack.enter_context(cpu_limit(load, [pid, *spinners]))
+            stack.enter_context(cpu_limit([pid, *spinners], load.millicores, load.period_ms))
         server.fault(action="delay", verb="update", ms=load.write_ms)
         time.sleep(FAULT_AFTER_S)
 

@@ -1,15 +1,16 @@
-"""Cgroups of the v2 hierarchy. A test asks here whether the machine allows one, and never the product."""
+"""Cgroups of the v2 hierarchy, and CPU limits in either one. A test asks here whether the machine allows one, and never the product."""
 import contextlib
 import functools
 import os
 import pathlib
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from unittest import SkipTest
 
 from .process import wait_for
 
 NO_CGROUPS = "this machine has no cgroup v2 to write"
+CGROUPS = pathlib.Path("/sys/fs/cgroup")
 
 
 def new_cgroup(name: str = "") -> pathlib.Path | None:
@@ -63,3 +64,30 @@ def private_cgroup() -> Iterator[pathlib.Path]:
 def inside(cgroup: pathlib.Path) -> tuple[str, ...]:
     """Words before a command that execute it in the cgroup."""
     return "sh", "-c", 'echo $$ >"$0"/cgroup.procs && exec "$@"', str(cgroup)
+
+
+@contextlib.contextmanager
+def cpu_limit(pids: Iterable[int], millicores: int, period_ms: int = 100) -> Iterator[None]:
+    """The highest weight lets the processes use their quota at the start of each period, also on a busy machine."""
+    has_v1 = (CGROUPS / "cpu" / "cpu.shares").exists()
+    parent, quota_us, period_us = CGROUPS / "cpu" if has_v1 else CGROUPS, millicores * period_ms, period_ms * 1000
+    files: dict[str, object] = (
+        {"cpu.cfs_period_us": period_us, "cpu.cfs_quota_us": quota_us, "cpu.shares": 262144} if has_v1 else
+        {"cpu.max": f"{quota_us} {period_us}", "cpu.weight": 10000})
+    controllers = CGROUPS / "cgroup.subtree_control"
+    has_controller = has_v1 or (controllers.exists() and "cpu" in controllers.read_text().split())
+    if not has_controller or not os.access(parent, os.W_OK):
+        raise SkipTest("this user may not set a CPU limit")
+
+    cgroup = pathlib.Path(tempfile.mkdtemp(prefix="leasehold-test-", dir=parent))
+    try:
+        for name, value in files.items():
+            (cgroup / name).write_text(str(value))
+        for pid in pids:
+            (cgroup / "cgroup.procs").write_text(str(pid))
+        yield
+    finally:
+        for member in (cgroup / "cgroup.procs").read_text().split():
+            with contextlib.suppress(ProcessLookupError):
+                (parent / "cgroup.procs").write_text(member)
+        remove_cgroup(cgroup)
