@@ -54,7 +54,7 @@ func (t Term) Valid() bool {
 }
 
 // TimeLeft returns how long the work may run if no renewal follows. Once the work must stop, it is the time that is left to end it, for example
-// with a last save: about the option "stop-timeout" in an outage, and in a handover nearly the rest of the lease. Each renewal adds to that.
+// with a last save: about 25 s or the option "stop-timeout" in an outage, and in a handover nearly the rest of the lease. Each renewal adds to that.
 // It is 0 if another process may lead already, after the term, and for the zero Term.
 //
 // Valid turns false a moment before the event StopWork brings this time. TimeLeft waits for it then, and returns 0 if OnEvent delays it for a second.

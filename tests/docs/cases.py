@@ -19,6 +19,8 @@ from support.server import refusing_proxy
 
 LEASE_S = 8
 STEP_S = LEASE_S + 1  # so the test also finds a program that does not renew during a step
+DEFAULT_LEASE = 0
+OUTAGE_S, STEP_IN_OUTAGE_S = 60, 25  # that step outlasts a lease of 15 s, and ends within the time to stop of the default lease
 LONG_LEASE_S = 600  # outlasts the test: the standby leads only after a release
 AS_PID_1 = ("unshare", *(["--map-root-user"] if os.getuid() else []), "--pid", "--fork", "--kill-child")
 CORES = len(os.sched_getaffinity(0))
@@ -52,7 +54,8 @@ class Play(World):
         with open(path, "w") as log:
             options = {"cwd": self.folder, "stdout": log, "stderr": log, "env": variables}
             if "SIDECAR_PORT" not in self.program.source():
-                variables.update(LEASEHOLD_LEASE_DURATION=f"{self.case.lease_s}s", LEASEHOLD_RENEW_INTERVAL="1s")
+                if self.case.lease_s != DEFAULT_LEASE:
+                    variables.update(LEASEHOLD_LEASE_DURATION=f"{self.case.lease_s}s", LEASEHOLD_RENEW_INTERVAL="1s")
                 return self.spawn(*self.case.prefix, *self.command, *self.case.arguments, **options)
             sidecar = self.spawn(LEASEHOLD, "sidecar", self.program.group, "--http", "127.0.0.1:0", **options)
             variables["SIDECAR_PORT"] = wait_for(lambda: re.search(r"serving on port (\d+)", path.read_text()), "the port of the sidecar")[1]
@@ -196,6 +199,15 @@ class Play(World):
         self.assertEqual(self.log().count("ending this process"), 1)
         self.works("second")
 
+    def long_outage(self) -> None:
+        self.fault(action="refuse")
+        time.sleep(STEP_IN_OUTAGE_S)
+        self.gate.close()
+        time.sleep(OUTAGE_S - STEP_IN_OUTAGE_S)
+        self.assertIsNone(self.first.poll(), "the process has exited")
+        self.request("DELETE", "/leasehold/faults")
+        self.works_again()
+
     def server_returns_in_step(self) -> None:
         """The step outlasts the time to stop that was known at the renew deadline."""
         acquired = self.record("acquireTime")
@@ -239,6 +251,7 @@ CASES = {
     "outage": Case(Play.outage, LEASE_S),
     "outage in a long step": Case(Play.outage_in_step, LEASE_S),
     "outage in a long step as PID 1": Case(Play.outage_in_step, LEASE_S, prefix=AS_PID_1),
+    "an outage of a minute, by default": Case(Play.long_outage, DEFAULT_LEASE, standby=False),
     "outage kills a long step": Case(Play.outage_kills_step, LEASE_S),
     "the server returns in a long step": Case(Play.server_returns_in_step, 15, standby=False),
     "fails as PID 1": Case(Play.fails, prefix=AS_PID_1),

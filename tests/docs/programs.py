@@ -10,7 +10,7 @@ BLOCKS = list(blocks())
 # Names of cases.py. The first program of each language goes through all of these.
 LONG_STEP = ("resign in a long step", "TERM in a long step")
 FIRST = (*LONG_STEP, "fails", "returns", "hangs", "handover", "TERM", "outage", "outage in a long step", "fails as PID 1", "hangs as PID 1",
-         "TERM as PID 1", "outage in a long step as PID 1")
+         "TERM as PID 1", "outage in a long step as PID 1", "an outage of a minute, by default")
 
 
 def find(file: str, words: str) -> Block:

@@ -10,6 +10,7 @@
 #include "base/time.h"
 #include "settings/meaning.h"
 #include "settings/options.h"
+#include "settings/stop_time.h"
 #include "stage.h"
 
 enum { ROW_MAX = 256, PAGE_MAX = 16384 };
@@ -85,8 +86,14 @@ static void run_has_the_times_of_the_manual(void **state)
 static void sidecar_and_library_have_the_times_of_the_manual(void **state)
 {
     (void)state;
-    expect_rows_of_library("`sidecar`, `candidate`", true);
-    expect_rows_of_library("a library", false);
+    expect_rows_of_library("a library, `sidecar`, `candidate`", true);
+    expect_rows_of_library("a library, `sidecar`, `candidate`", false);
+
+    struct election_settings settings;
+    leasehold_options options = {};
+    stop_time_reserve_for_library(&options);
+    assert_true(options_try_election(&options, &settings));
+    expect_row("a library, by default", &settings);
 }
 
 int main(void)

@@ -72,13 +72,13 @@ impl Settings {
         self
     }
 
-    /// For how long the lock is valid after a renewal. If the leader crashes, the others wait that long. Default: 15 s, or more if
-    /// the renew deadline and the stop timeout need that.
+    /// For how long the lock is valid after a renewal. If the leader crashes, the others wait that long. Default: what the renew
+    /// deadline and the stop timeout need, usually 37 s. It is 15 s with a stop timeout of 4 s, and in the test double.
     pub fn lease_duration(self, duration: Duration) -> Settings {
         self.set("lease-duration", text(duration))
     }
 
-    /// After how much time without a renewal the leader stops its work. Default: two thirds of the lease duration.
+    /// After how much time without a renewal the leader stops its work. Default: 10 s, or two thirds of a chosen lease duration.
     pub fn renew_deadline(self, duration: Duration) -> Settings {
         self.set("renew-deadline", text(duration))
     }
@@ -89,6 +89,7 @@ impl Settings {
     }
 
     /// The time that the work needs to stop. The library asks it to stop so early that this time is left before the lease expires.
+    /// Default: 25 s, or at most 4 s with a chosen lease duration.
     pub fn stop_timeout(self, duration: Duration) -> Settings {
         self.set("stop-timeout", text(duration))
     }

@@ -48,7 +48,7 @@ impl Dev {
         self.folder.join("kubeconfig")
     }
 
-    /// With the usual lease of 15 s, so that no test loses it on a busy machine.
+    /// With the default lease, so that no test loses it on a busy machine.
     pub fn settings(&self, identity: &str) -> Settings {
         Settings::new()
             .ignore_environment()
