@@ -1,5 +1,4 @@
 """exit-if-late in a container whose CPU limit other processes use up. It needs the environment of python_package.py."""
-import signal
 import subprocess
 import sys
 
@@ -26,7 +25,8 @@ with leasehold.Service(lease_duration=10, stop_timeout=4) as service:
 class CpuLimit(Package):
     def test_late_work_is_ended(self) -> None:
         out = self.folder / "out"
-        leader = self.spawn(sys.executable, "-c", ENDLESS_WORK, stdout=open(out, "w"), stderr=subprocess.STDOUT)
+        with open(out, "w") as log:
+            leader = self.spawn(sys.executable, "-c", ENDLESS_WORK, stdout=log, stderr=subprocess.STDOUT)
         wait_for(lambda: "works" in out.read_text(), "the work")
         busy = [self.spawn(STAMPER, "/dev/null", "--busy") for _ in range(BUSY_PROCESSES)]
         with cpu_limit([process.pid for process in (leader, *busy)], MILLICORES):
