@@ -62,7 +62,7 @@ static struct late_work_usage read_usage(const leasehold_service *s)
     /* The time on a processor, the time in its queue, and the number of turns. A kernel that does not count them writes zeros. */
     char *end = text;
     if (proc_read(AT_FDCWD, "/proc/thread-self/schedstat", text, sizeof text) > 0 && strtoll(text, &end, 10) > 0)
-        usage.delayed_ns = strtoll(end, nullptr, 10);
+        usage.delayed_ns = strtoll(end, NULL, 10);
     usage.cpu_ns = clock_ns(CLOCK_PROCESS_CPUTIME_ID);
     return usage;
 }

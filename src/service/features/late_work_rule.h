@@ -20,8 +20,7 @@
 /* The lowest CPU limit is a hundredth of the time. So a throttled process uses a processor for more than this part of the time. */
 enum { LATE_WORK_BUSY_PART = 200 };
 
-/* What the kernel has counted so far. Under a CPU limit, checks are as far apart as in a freeze, and only these times tell the two apart.
- */
+/* What the kernel has counted so far. Under a CPU limit, checks are as far apart as in a freeze. These times tell the two apart. */
 struct late_work_usage {
     int64_t delayed_ns; /* the service's thread was ready to run, but had no processor; -1: the kernel does not say */
     int64_t cpu_ns;     /* the process has used processors */
