@@ -55,7 +55,7 @@ def first_term(cluster, work):
 
 def end_in_this_step(cluster, term):
     term.group.resign()
-    cluster.wait_until(lambda: not term.is_valid())
+    cluster.wait_until(lambda: not term.group.is_leading())
 
 
 # ---- shapes of work: each runs a coroutine in another way ----
@@ -118,6 +118,114 @@ def test_work_that_catches_term_ended_is_cancelled_later(cluster, warnings, shap
 
     assert 10 < first_term(cluster, lambda term: shape(steps(term))) < 15
     assert warnings().count("still runs 10 s after check()") == 1
+
+
+async def fails_in_a_step(cluster, term):
+    end_in_this_step(cluster, term)
+    term.check()
+
+
+async def fails_when_cancelled(_cluster, term):
+    term.group.resign()
+    try:
+        await asyncio.sleep(FOR_EVER_S)
+    finally:
+        term.check()
+
+
+async def fails_in_a_thread(_cluster, term):
+    term.group.resign()
+    try:
+        await asyncio.sleep(FOR_EVER_S)
+    finally:
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            await asyncio.wrap_future(pool.submit(term.check))
+
+
+async def in_the_body_of_a_task_group(steps):
+    async with asyncio.TaskGroup() as group:
+        group.create_task(asyncio.sleep(FOR_EVER_S))
+        await steps
+
+
+@pytest.mark.parametrize("outer", [directly, in_task_group])
+@pytest.mark.parametrize("inner", [directly, gathered, in_task_group, in_two_task_groups, in_the_body_of_a_task_group])
+@pytest.mark.parametrize("fails", [fails_in_a_step, fails_when_cancelled, fails_in_a_thread])
+def test_a_failed_check_spares_the_clean_up_around_it(cluster, outer, inner, fails):
+    async def steps(term):
+        try:
+            await inner(fails(cluster, term))
+        finally:
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(9):  # its cancellation must arrive
+                    await asyncio.sleep(FOR_EVER_S)
+            saved.append(term.group.leader() == term.group.identity)
+
+    saved = []
+    first_term(cluster, lambda term: outer(steps(term)))
+    assert saved == [True]
+
+
+def test_work_that_catches_term_ended_of_a_task_group_is_cancelled_later(cluster, warnings):
+    async def work(term):
+        try:
+            await in_task_group(fails_when_cancelled(cluster, term))
+        except* leasehold.TermEnded:
+            pass
+        await asyncio.sleep(FOR_EVER_S)
+
+    assert 10 < first_term(cluster, work) < 15
+    assert warnings().count("still runs 10 s after") == 1
+
+
+def test_work_that_catches_another_error_of_a_task_group_is_cancelled_at_once(cluster):
+    async def reads(term):
+        term.group.resign()
+        try:
+            await asyncio.sleep(FOR_EVER_S)
+        finally:
+            raise OSError("the connection was closed")
+
+    async def work(term):
+        try:
+            await in_task_group(reads(term))
+        except* OSError:
+            pass
+        await asyncio.sleep(FOR_EVER_S)
+
+    assert first_term(cluster, work) < 5
+
+
+def test_a_clean_up_may_cancel_itself_after_a_failed_check(cluster):
+    async def work(term):
+        try:
+            await in_task(fails_when_cancelled(cluster, term))
+        finally:
+            asyncio.current_task().cancel()
+            await asyncio.sleep(FOR_EVER_S)
+
+    assert first_term(cluster, work) < 5
+
+
+def test_a_lost_lock_spares_no_clean_up_around_a_task_group(cluster):
+    async def steps(term):
+        cluster.let_lead("reports")
+        asyncio.get_running_loop().call_later(5, cluster.let_go, "reports")
+        try:
+            await asyncio.sleep(FOR_EVER_S)
+        finally:
+            term.check()
+
+    async def work(term):
+        try:
+            await in_task_group(steps(term))
+        finally:
+            await asyncio.sleep(1)
+            saved.append(term)
+
+    saved = []
+    first_term(cluster, work)
+    assert saved == []
 
 
 def test_a_failed_check_in_a_thread_does_not_delay_the_cancellation(cluster):

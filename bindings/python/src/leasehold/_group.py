@@ -63,6 +63,7 @@ class Group:
         # It outlives the service, since another thread may be in is_leading() while the service is closed. None: see _abandon().
         self._handle: _native.Handle | None = _native.Handle(handle, self._library.group_unref)
         self._kills_if_late = False
+        self._ended_term = 0  # for which TermEnded was last raised, in any task or thread
         self.name = name
         self.identity: str = self._library.group_identity(handle).decode()
 
@@ -164,6 +165,7 @@ class Term:
         error = TermEnded(f"this process does not lead {self.group.name} any more")
         with contextlib.suppress(AttributeError):  # a test's stand-in for the group may have only the public names
             error._election = self.group._election()
+            self.group._ended_term = self.number
         return error
 
 
