@@ -120,6 +120,44 @@ def test_work_that_catches_term_ended_is_cancelled_later(cluster, warnings, shap
     assert warnings().count("still runs 10 s after check()") == 1
 
 
+@pytest.mark.parametrize("shape", SHAPES)
+def test_a_loop_that_ends_by_is_valid_saves(cluster, warnings, shape):
+    async def steps(term):
+        while term.is_valid():
+            end_in_this_step(cluster, term)
+        await asyncio.sleep(9)
+        saved.append(term.group.leader() == term.group.identity)
+
+    saved = []
+    first_term(cluster, lambda term: shape(steps(term)))
+    assert saved == [True]
+    assert "still runs" not in warnings()
+
+
+@pytest.mark.parametrize("shape", SHAPES)
+@pytest.mark.parametrize(("ends_in_a_step", "least_s", "most_s"), [(True, 10, 15), (False, 0, 5)])
+def test_work_that_only_asks_is_valid_is_cancelled(cluster, shape, ends_in_a_step, least_s, most_s):
+    async def steps(term):
+        if ends_in_a_step:
+            end_in_this_step(cluster, term)
+        if term.is_valid():
+            term.group.resign()
+        await asyncio.sleep(FOR_EVER_S)
+
+    assert least_s < first_term(cluster, lambda term: shape(steps(term))) < most_s
+
+
+@pytest.mark.filterwarnings("ignore:The executor did not")  # the simulated clock outruns the end of its thread
+def test_a_call_in_a_thread_begins_no_clean_up(cluster):
+    """The package itself tests the term for that call."""
+    async def work(term):
+        end_in_this_step(cluster, term)
+        asyncio.get_running_loop().run_in_executor(None, int)
+        await asyncio.sleep(FOR_EVER_S)
+
+    assert first_term(cluster, work) < 5
+
+
 async def fails_in_a_step(cluster, term):
     end_in_this_step(cluster, term)
     term.check()

@@ -12,7 +12,7 @@ from . import _errors, _host, _native
 from ._members import Member, Roster
 lazy from ._base import BaseService
 
-# Term.check() calls it before it raises TermEnded. The work of AsyncService.lead() sets it.
+# Term.is_valid() calls it before it returns False. The work of AsyncService.lead() sets it.
 on_failed_check: contextvars.ContextVar[Callable[[Term], None]] = contextvars.ContextVar("leasehold check", default=lambda _term: None)
 
 
@@ -150,13 +150,19 @@ class Term:
 
     def is_valid(self) -> bool:
         """True until the work must stop. It reads the clock itself, so it turns false in time even if the event loop hangs."""
+        if self._lasts():
+            return True
+        on_failed_check.get()(self)
+        return False
+
+    def _lasts(self) -> bool:
+        """As is_valid(), for the package itself: the work does not learn the answer, so it begins no clean-up."""
         current = self.group.term()
         return current is not None and current.number == self.number
 
     def check(self) -> int:
         """Returns the fencing token, or raises TermEnded if the work must stop."""
         if not self.is_valid():
-            on_failed_check.get()(self)
             raise self._end()
         return self.token
 

@@ -28,7 +28,7 @@ def _in_gunicorn_master() -> bool:
 
 def _is_stale(error: BaseException, term: Term | None) -> bool:
     """Whether the work of a valid term has checked an earlier term of its group. It would probably do so in each later term, too."""
-    return isinstance(error, TermEnded) and term is not None and error._election == term.group._election() and term.is_valid()
+    return isinstance(error, TermEnded) and term is not None and error._election == term.group._election() and term._lasts()
 
 
 def _only_ends_the_term(error: BaseException, term: Term | None, outer: tuple[BaseException, ...] = ()) -> bool:
