@@ -35,7 +35,7 @@ def cluster(warnings):
         yield cluster
 
 
-def first_term(cluster, work):
+def first_term(cluster, work, **options):
     """Runs `work` in the first term. Returns the seconds from its start to that of the second term."""
     async def each(term):
         starts.append(cluster.time())
@@ -45,7 +45,7 @@ def first_term(cluster, work):
             cluster.stop()
 
     async def main():
-        async with leasehold.AsyncService() as service:
+        async with leasehold.AsyncService(**options) as service:
             await asyncio.wait_for(service.lead("reports", each), 300)
 
     starts = []
@@ -274,6 +274,59 @@ def test_a_failed_check_in_a_thread_does_not_delay_the_cancellation(cluster):
         await asyncio.sleep(FOR_EVER_S)
 
     assert first_term(cluster, work) < 5
+
+
+# ---- a failed check begins the clean-up in an outage ----
+
+def seconds_to_clean_up(cluster, shape, begin, outage_s, **options):
+    """For how long a clean-up without end may run. `begin` ends the term. The outage ends `outage_s` after that."""
+    async def steps(term):
+        begin(term)
+        asyncio.get_running_loop().call_later(outage_s, cluster.cut, False)
+        began = cluster.time()
+        try:
+            term.check()
+        finally:
+            with contextlib.suppress(asyncio.CancelledError):
+                await asyncio.sleep(FOR_EVER_S)
+            seconds.append(cluster.time() - began)
+
+    seconds = []
+    first_term(cluster, lambda term: shape(steps(term)), **options)
+    return seconds[0]
+
+
+def cut_in_this_step(cluster, term):
+    cluster.cut()
+    cluster.wait_until(lambda: not term.group.is_leading())
+
+
+@pytest.mark.parametrize("shape", SHAPES)
+@pytest.mark.parametrize("stop_s", [4, 25, 40])
+def test_in_an_outage_it_gets_the_time_to_stop(cluster, warnings, shape, stop_s):
+    seconds = seconds_to_clean_up(cluster, shape, lambda term: cut_in_this_step(cluster, term), 60, stop_timeout=stop_s)
+    assert stop_s - 0.2 < seconds < stop_s + 1.5
+    assert "interrupting the clean-up" in warnings()
+    assert "still runs" not in warnings()
+
+
+@pytest.mark.parametrize("outage_s", [5, 15])
+def test_the_return_of_the_server_takes_no_time_away(cluster, warnings, outage_s):
+    assert 25 < seconds_to_clean_up(cluster, directly, lambda term: cut_in_this_step(cluster, term), outage_s, stop_timeout=25) < 28
+    assert warnings().count("still runs") == 1
+
+
+def test_an_outage_during_a_handover_gives_it_the_time_to_stop(cluster):
+    def begin(term):
+        cluster.cut()
+        cluster.advance(2)
+        end_in_this_step(cluster, term)
+
+    assert 25 < seconds_to_clean_up(cluster, directly, begin, 60, stop_timeout=25) < 36
+
+
+def test_a_healthy_handover_gives_it_ten_seconds(cluster):
+    assert round(seconds_to_clean_up(cluster, directly, lambda term: end_in_this_step(cluster, term), 0, stop_timeout=25)) == 10
 
 
 # ---- the task of a driver ----
