@@ -76,6 +76,15 @@ async def left_behind(steps):
     await asyncio.wait([asyncio.create_task(steps)])
 
 
+async def constructed(steps):
+    """As aiohttp does it."""
+    await asyncio.wait([asyncio.Task(steps, loop=asyncio.get_running_loop(), eager_start=True)])
+
+
+async def constructed_twice(steps):
+    await asyncio.wait([asyncio.Task(constructed(steps))])
+
+
 async def in_task_group(steps):
     async with asyncio.TaskGroup() as group:
         group.create_task(steps)
@@ -85,7 +94,69 @@ async def in_two_task_groups(steps):
     await in_task_group(in_task_group(steps))
 
 
-SHAPES = [directly, in_task, gathered, left_behind, in_task_group, in_two_task_groups]
+SHAPES = [directly, in_task, gathered, left_behind, constructed, constructed_twice, in_task_group, in_two_task_groups]
+
+
+# ---- tasks of asyncio.Task() ----
+
+@pytest.mark.parametrize("shape", [constructed, constructed_twice])
+@pytest.mark.parametrize("returns", [False, True], ids=["is cancelled", "returns"])
+def test_a_constructed_task_ends_with_the_term(cluster, shape, returns):
+    async def steps(term):
+        try:
+            await asyncio.sleep(FOR_EVER_S)
+        finally:
+            await asyncio.sleep(20)
+            saved.append((term.group.leader() == term.group.identity, term.group.is_leading() == returns))
+
+    async def work(term):
+        if not returns:
+            asyncio.get_running_loop().call_later(0.5, term.group.resign)
+        await asyncio.wait([asyncio.Task(shape(steps(term)))], timeout=1)
+
+    saved = []
+    assert 20 < first_term(cluster, work) < 25
+    assert saved == [(True, True)]
+
+
+def test_a_lost_lock_cancels_a_constructed_task_at_once(cluster):
+    async def work(_term):
+        task = asyncio.Task(asyncio.sleep(FOR_EVER_S))
+        cluster.let_lead("reports")
+        try:
+            await asyncio.sleep(FOR_EVER_S)
+        finally:
+            await asyncio.sleep(1)
+            cancelled.append(task.cancelled())
+            cluster.let_go("reports")
+
+    cancelled = []
+    first_term(cluster, work)
+    assert cancelled == [True]
+
+
+def test_constructed_tasks_outside_of_the_work_go_on(cluster):
+    """Those of the program and of another group."""
+    async def long(term):
+        tasks.append(asyncio.Task(asyncio.sleep(FOR_EVER_S)))
+        await asyncio.sleep(20)
+        term.group.close()
+
+    async def short(term):
+        await asyncio.sleep(1)
+        term.group.close()
+
+    async def main():
+        tasks.append(asyncio.Task(asyncio.sleep(FOR_EVER_S)))
+        async with leasehold.AsyncService() as service:
+            leading = asyncio.create_task(service.lead("mails", long))
+            await service.lead("reports", short)
+            assert [task.done() for task in tasks] == [False, False]
+            await leading
+            assert [task.done() for task in tasks] == [False, True]
+
+    tasks = []
+    asyncio.run(main())
 
 
 # ---- TermEnded begins the clean-up ----
@@ -332,8 +403,9 @@ def test_a_healthy_handover_gives_it_ten_seconds(cluster):
 # ---- the task of a driver ----
 
 @pytest.mark.parametrize("shape", SHAPES)
+@pytest.mark.parametrize("start", [asyncio.create_task, asyncio.Task])
 @pytest.mark.parametrize(("abort_s", "is_sent"), [(1.8, True), (2.2, False)])
-def test_a_driver_gets_time_to_abort_its_query(cluster, shape, abort_s, is_sent):
+def test_a_driver_gets_time_to_abort_its_query(cluster, shape, start, abort_s, is_sent):
     async def abort(term):
         await asyncio.sleep(abort_s)
         sent.append(term.group.leader() == term.group.identity)
@@ -343,7 +415,7 @@ def test_a_driver_gets_time_to_abort_its_query(cluster, shape, abort_s, is_sent)
         try:
             await asyncio.sleep(FOR_EVER_S)
         finally:
-            aborts.append(asyncio.create_task(abort(term)))
+            aborts.append(start(abort(term)))
 
     sent, aborts = [], []
     first_term(cluster, lambda term: shape(query(term)))

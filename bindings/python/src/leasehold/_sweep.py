@@ -6,6 +6,7 @@ decoy if the work's task has ended.
 """
 import asyncio
 import contextlib
+import contextvars
 import functools
 from collections.abc import Callable
 from typing import Any
@@ -19,7 +20,7 @@ def watch(task: asyncio.Task[Any], swept: Callable[[], None], ended: asyncio.Eve
                 await ended.wait()
 
     loop = task.get_loop()
-    decoy = asyncio.Task(wait(), loop=loop, name=task.get_name())
+    decoy = asyncio.Task(wait(), loop=loop, name=task.get_name(), context=contextvars.Context())  # it belongs to no work
     cancelled: set[asyncio.Task[Any]] = set()  # in this turn
 
     def cancel(target: asyncio.Task[Any], original: Callable[..., bool], /, *arguments: Any, **keywords: Any) -> bool:
