@@ -467,7 +467,7 @@ def exit_by(cluster, shape, begin, clean_up):
     working, ended = [], []
     with leasehold.Service() as observer:
         observed = observer.observe("reports")
-        with contextlib.suppress(KeyboardInterrupt):
+        with contextlib.suppress(KeyboardInterrupt, SystemExit):
             asyncio.run(main())
         cluster.advance(0.1)
         return bool(ended), not observed.leader()
@@ -511,6 +511,20 @@ def test_the_lease_expires_if_a_sweep_makes_the_work_cancel_a_task_again(cluster
             task.cancel()
 
     assert exit_by(cluster, cancels_again, lambda _: None, lambda: asyncio.sleep(5)) == (False, False)
+
+
+@pytest.mark.parametrize("shape", [directly, in_task, left_behind, constructed])
+@pytest.mark.parametrize("leaves_a_child", [True, False])
+def test_system_exit_in_a_clean_up_releases_the_lock_only_without_strays(cluster, shape, leaves_a_child):
+    """A signal handler raises it in a call that blocks, or the clean-up at its end."""
+    async def clean_up():
+        if leaves_a_child:
+            strays.enter_context(child())
+        asyncio.current_task().add_done_callback(asyncio.Task.exception)  # or asyncio logs it
+        raise SystemExit
+
+    with contextlib.ExitStack() as strays:
+        assert exit_by(cluster, shape, asyncio.Task.cancel, clean_up) == (False, not leaves_a_child)
 
 
 def test_the_lease_expires_if_ctrl_c_interrupts_a_blocking_clean_up(cluster):
