@@ -1,6 +1,6 @@
 # The Python package with the library of this build. tests/packaging/python.py installs it as a user does.
 if(NOT LEASEHOLD_SANITIZE AND NOT LEASEHOLD_COVERAGE)
-  foreach(name python_package python_work python_ends python_clean_up python_log python_checks python_examples python_testing)
+  foreach(name python_package python_work python_ends python_clean_up python_processes python_log python_checks python_examples python_testing)
     e2e_test(e2e/${name} ${name}.py
       ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/bindings/python/src PYTHONDONTWRITEBYTECODE=1 LD_LIBRARY_PATH=${PROJECT_BINARY_DIR}/src/library)
   endforeach()

@@ -129,17 +129,6 @@ async def main():
 
 asyncio.run(main())
 """
-LONG_PROCESS = LONG_WORK + """
-import concurrent.futures, multiprocessing
-
-async def main():
-    with concurrent.futures.ProcessPoolExecutor(1, multiprocessing.get_context("fork")) as pool:
-        async with leasehold.AsyncService() as service:
-            service.stop_on_signals()
-            await service.lead("reports", lambda term: asyncio.wrap_future(pool.submit(batch)))
-
-asyncio.run(main())
-"""
 
 
 class Rival(Package):
@@ -191,20 +180,6 @@ class Handover(Rival):
         for group in groups:
             wait_for(group.is_leading, f"the rival to lead {group.name}")
         self.assertEqual(ended, set(THREADS))
-
-    def test_a_pool_of_processes(self) -> None:
-        process = self.run_program(LONG_PROCESS, self.folder / "end")
-        self.addCleanup((self.folder / "end").touch)
-        wait_for(self.out.read_text, "the work")
-        group = self.rival.campaign("reports")
-        process.terminate()
-        for _ in range(3):
-            before = self.lease("reports")
-            wait_for(lambda before=before: self.lease("reports") != before, "a renewal")
-        self.assertFalse(group.is_leading(), "the rival leads while the process works")
-        (self.folder / "end").touch()
-        wait_for(group.is_leading, "the rival to lead")
-        self.assertEqual(process.wait(PATIENCE_S), 0)  # a kill would leave the child of the pool behind
 
     def test_queued_calls(self) -> None:
         """Calls that wait for a thread when the term ends never begin."""
