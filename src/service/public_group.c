@@ -60,17 +60,24 @@ int leasehold_group_close(leasehold_group *g)
     return 0;
 }
 
+/* Call this with the mutex held. */
+static int check_term(leasehold_group *g, uint64_t term)
+{
+    if (term != 0 && term <= election_term(&g->election))
+        return 0;
+    if (g->service)
+        snprintf(g->service->error, sizeof g->service->error, "term %llu of %.80s has not begun", (unsigned long long)term, g->name);
+    return LEASEHOLD_ERR_ARGUMENT;
+}
+
 /* The work of `term` no longer runs. Stores the term in *ret_call for the next turn. */
 static int end_work(leasehold_group *g, uint64_t term, uint64_t *ret_call)
 {
     int error = mutex_lock(g->mutex);
     if (error < 0)
         return error;
-    if (term == 0 || term > election_term(&g->election)) {
-        error = LEASEHOLD_ERR_ARGUMENT;
-        if (g->service)
-            snprintf(g->service->error, sizeof g->service->error, "term %llu of %.80s has not begun", (unsigned long long)term, g->name);
-    } else if (g->lock && term == election_term(&g->election)) {
+    error = check_term(g, term);
+    if (error == 0 && g->lock && term == election_term(&g->election)) {
         terms_end(&g->terms);
         kill_timer_set(&g->kill_timer, LEASEHOLD_NEVER);
         *ret_call = term;
@@ -89,6 +96,19 @@ int leasehold_group_work_stopped(leasehold_group *g, uint64_t term)
 int leasehold_group_work_paused(leasehold_group *g, uint64_t term)
 {
     return g ? end_work(g, term, &g->paused_term) : LEASEHOLD_ERR_ARGUMENT;
+}
+
+int leasehold_group_work_unknown(leasehold_group *g, uint64_t term)
+{
+    int error = g ? mutex_lock(g->mutex) : LEASEHOLD_ERR_ARGUMENT;
+    if (error < 0)
+        return error;
+    error = check_term(g, term);
+    if (error == 0 && term > g->unknown_term)
+        g->unknown_term = term;
+    service_result(g->service, error);
+    mutex_unlock(g->mutex);
+    return error;
 }
 
 leasehold_group *leasehold_group_ref(leasehold_group *g)

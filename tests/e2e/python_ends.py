@@ -94,6 +94,33 @@ async def main():
 
 asyncio.run(main())
 """
+# It never reports the end of its work for `reports`. The argument says which code reads the events.
+CAMPAIGNS = """
+import asyncio, sys, threading, time, leasehold
+
+reader = sys.argv[1]
+service = leasehold.AsyncService() if reader == "async lead" else leasehold.Service()
+group, reads = service.campaign("reports"), threading.Event()
+
+def work(term):
+    reads.set()
+    term.wait(None)
+
+async def async_work(term):
+    reads.set()
+    await asyncio.sleep(1000)
+
+threading.Thread(daemon=True, target={
+    "none": reads.set,
+    "lead": lambda: service.lead("mails", work),
+    "async lead": lambda: asyncio.run(service.lead("mails", async_work)),
+    "program": lambda: (reads.set(), list(service)),
+}[reader]).start()
+while not (reads.is_set() and group.is_leading()):
+    time.sleep(0.01)
+print("works", flush=True)
+time.sleep(1000)
+"""
 CLOSED_LOOP = """
 import asyncio, gc, leasehold
 
@@ -288,6 +315,36 @@ asyncio.run(slow_main())
             rival = self.rival.campaign("reports")
             self.assertFalse(rival.is_leading())
         wait_for(rival.is_leading, "the rival to lead")
+
+    def cut_off_a_campaign(self, reader):
+        self.environment["LEASEHOLD_USER_AGENT"] = "cut-off"
+        process, rival = self.start(CAMPAIGNS, reader)
+        self.fault(action="hang", user_agent="cut-off")
+        wait_for(rival.is_leading, "the rival to lead")
+        return process
+
+    def check_a_campaign_survives(self, reader):
+        process = self.cut_off_a_campaign(reader)
+        for _ in range(3):
+            before = self.lease("reports")
+            wait_for(lambda before=before: self.lease("reports") != before, "a renewal")
+        self.assertIsNone(process.poll(), self.errors())
+
+    @pytest.mark.timed
+    def test_a_campaign_without_a_reader_survives_an_outage(self):
+        self.check_a_campaign_survives("none")
+
+    @pytest.mark.timed
+    def test_a_campaign_beside_lead_survives_an_outage(self):
+        self.check_a_campaign_survives("lead")
+
+    @pytest.mark.timed
+    def test_a_campaign_beside_async_lead_survives_an_outage(self):
+        self.check_a_campaign_survives("async lead")
+
+    @pytest.mark.timed
+    def test_a_campaign_whose_program_reads_the_events_must_report_its_end(self):
+        self.assertEqual(self.cut_off_a_campaign("program").wait(PATIENCE_S), 75, self.errors())
 
 
 class Simulated(unittest.TestCase):

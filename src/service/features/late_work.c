@@ -29,7 +29,8 @@ struct late_exit {
 static bool is_known_to_work(const leasehold_group *g, uint64_t term)
 {
     bool is_reported = g->stopped_term == term || g->paused_term == term; /* the election has not handled that yet */
-    return !is_reported && !g->events.term->started.queued && !atomic_load(&g->service->is_polled);
+    bool has_begun = !g->events.term->started.queued && g->unknown_term != term;
+    return !is_reported && has_begun && !atomic_load(&g->service->is_polled);
 }
 
 /* The log function and stdio may block, or keep the line in a buffer. Exit handlers may wait for the work. So none of them is used. */

@@ -79,6 +79,8 @@ class BaseService:
     def campaign(self, name: str, **options: Unpack[GroupOptions]) -> Group:
         """Makes this process a candidate in the election of a group. Options override those of the service.
 
+        The option exit_if_late ends late work only if your program reads the events itself. That lead() reads them for other groups does not count.
+
         Raises a StateError after stop(), and in a daemon thread once the program exits. So does lead()."""
         if _exit.is_too_late():  # if the exit begins after this check, it stops this service
             raise _errors.error_of(_errors.STATE, TOO_LATE)
@@ -171,6 +173,8 @@ class BaseService:
             group, roster = self._groups.get(handle), self._rosters.get(library.event_roster(raw))
             if kind == EventKind.STARTED_LEADING:
                 self._terms[handle] = term
+                if self._calls and group not in self._leading:  # lead() reads this event of campaign(), so the program never sees it
+                    _errors.check(library.group_work_unknown(handle, term))
             elif kind == EventKind.CLOSED and handle:
                 self._groups.pop(handle, None)
                 self._terms.pop(handle, None)

@@ -72,6 +72,7 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {
     "group_term": (c_int, c_void_p, POINTER(TermStruct)),
     "group_record": (c_int, c_void_p, POINTER(RecordStruct)),
     "group_work_stopped": (c_int, c_void_p, c_uint64),
+    "group_work_unknown": (c_int, c_void_p, c_uint64),
     "group_resign": (c_int, c_void_p, c_uint64),
     "fence_guard": (c_int, c_void_p),
 

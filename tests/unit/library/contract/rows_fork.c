@@ -32,6 +32,7 @@ FAILS(leasehold_group_resign(inherited(candidate()), 0), LEASEHOLD_ERR_FORKED);
 FAILS(leasehold_group_close(inherited(candidate())), LEASEHOLD_ERR_FORKED);
 FAILS(leasehold_group_work_stopped(inherited(leader()), 1), LEASEHOLD_ERR_FORKED);
 FAILS(leasehold_group_work_paused(inherited(leader()), 1), LEASEHOLD_ERR_FORKED);
+FAILS(leasehold_group_work_unknown(inherited(leader()), 1), LEASEHOLD_ERR_FORKED);
 FAILS(leasehold_fence_guard(inherited(candidate())), LEASEHOLD_ERR_FORKED);
 FAILS(leasehold_group_term(inherited(leader()), &out.term), LEASEHOLD_ERR_FORKED);
 FAILS(leasehold_group_leader(inherited(candidate()), out.text, IDENTITY_SIZE), LEASEHOLD_ERR_FORKED);

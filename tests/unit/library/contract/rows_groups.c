@@ -169,6 +169,12 @@ RETURNS(leasehold_group_work_paused(orphaned_group(), 1), 0);
 FAILS(leasehold_group_work_paused(NULL, 1), LEASEHOLD_ERR_ARGUMENT);
 FAILS(leasehold_group_work_paused(candidate(), 1), LEASEHOLD_ERR_ARGUMENT);
 
+/* tests/e2e/python_ends.py shows the effect. */
+RETURNS(leasehold_group_work_unknown(leader(), 1), 0);
+RETURNS(leasehold_group_work_unknown(orphaned_group(), 1), 0);
+FAILS(leasehold_group_work_unknown(NULL, 1), LEASEHOLD_ERR_ARGUMENT);
+FAILS(leasehold_group_work_unknown(candidate(), 1), LEASEHOLD_ERR_ARGUMENT);
+
 FAILS(leasehold_fence_guard(NULL), LEASEHOLD_ERR_ARGUMENT);
 FAILS(leasehold_fence_guard(observer()), LEASEHOLD_ERR_STATE);
 FAILS(leasehold_fence_guard(closed_group()), LEASEHOLD_ERR_STATE);
