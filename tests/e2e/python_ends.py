@@ -257,6 +257,10 @@ asyncio.run(slow_main())
         self.assertEqual(self.out.read_text(), "works\nsaved\n")
         self.assertEqual(process.wait(PATIENCE_S), 0, self.errors())
 
+    @pytest.mark.timed(long_lease=True)
+    def test_the_clean_up_of_the_manual_waits_for_a_long_save(self):
+        self.check_descendants_end(["sh", "-c", SAVES.replace("sleep 0.2", "sleep 12")], "works\nsaved\n")
+
     def check_descendants_end(self, command, output, in_outage=False):
         self.environment["LEASEHOLD_USER_AGENT"] = "cut-off"
         process, rival = self.start_exporter(f"{shlex.join(command)}; exit")

@@ -15,7 +15,7 @@ from support.proxy import Proxy
 from support.server import free_port
 
 CONFIGMAPS = f"/api/v1/namespaces/{NAMESPACE}/configmaps"
-OUTAGE_S = 30  # twice the default lease
+OUTAGE_S = 60  # well beyond the default lease
 NEVER_EXPIRES = {"LEASEHOLD_LEASE_DURATION": "10m"}  # so only a release lets another candidate lead
 
 
@@ -78,7 +78,7 @@ class TestManager:
         self.assert_no_overlap(terms=3)
 
     def test_second_term_after_an_outage(self):
-        a = self.start("a", user="proxied")
+        a = self.start("a", "-last-step", "12s", user="proxied")
         self.reconciles(a, term=1)
         b = self.standby("b")
         self.proxy.hang()
@@ -91,6 +91,13 @@ class TestManager:
         assert b.wait() == 0
         self.reconciles(a, term=2)
         self.assert_no_overlap(terms=3)
+
+    def test_long_save_in_a_handover(self):
+        a = self.start("a", "-last-step", "12s", **NEVER_EXPIRES)
+        self.reconciles(a, term=1)
+        a.terminate()
+        assert a.wait() == 0, a.tell()
+        assert not self.holder()
 
     def test_hanging_reconciler_keeps_the_lock(self):
         a = self.start("a", "-hangs", **NEVER_EXPIRES)
@@ -106,5 +113,5 @@ class TestManager:
         b = self.standby("b")
         self.proxy.hang()
         self.reconciles(b, term=1)
-        assert a.wait() == 1
+        assert a.wait() == 75
         self.assert_no_overlap(terms=2)
