@@ -149,7 +149,9 @@ class Term:
     lock_uid: str  # differs after the lock was deleted and created again
 
     def is_valid(self) -> bool:
-        """True until the work must stop. It reads the clock itself, so it turns false in time even if the event loop hangs."""
+        """True until the work must stop. It reads the clock itself, so it turns false in time even if the event loop hangs.
+
+        In the work of AsyncService.lead(), False begins the clean-up of the calling task, as the TermEnded of check() does."""
         if self._lasts():
             return True
         on_failed_check.get()(self)
