@@ -355,12 +355,11 @@ def seconds_to_clean_up(cluster, shape, begin, outage_s, **options):
         begin(term)
         asyncio.get_running_loop().call_later(outage_s, cluster.cut, False)
         began = cluster.time()
-        try:
+        with contextlib.suppress(leasehold.TermEnded):
             term.check()
-        finally:
-            with contextlib.suppress(asyncio.CancelledError):
-                await asyncio.sleep(FOR_EVER_S)
-            seconds.append(cluster.time() - began)
+        with contextlib.suppress(asyncio.CancelledError):
+            await asyncio.sleep(FOR_EVER_S)
+        seconds.append(cluster.time() - began)
 
     seconds = []
     first_term(cluster, lambda term: shape(steps(term)), **options)
