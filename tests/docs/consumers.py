@@ -42,7 +42,7 @@ from support.skips import SKIPPED, may_skip, skip
 REDIS = shutil.which("redis-check-rdb")  # Debian's redis-server is a link to this program, in a package that would start a server
 AT_ONCE = 32  # the cases mostly wait for a lease
 STARTING = threading.Semaphore(2 * CORES)  # more starts at once would delay the renewals of the others
-OUTAGE_S = 30  # twice the default lease. No process may exit in it
+OUTAGE_S = 60  # well beyond the default lease. No process may exit in it
 PLANNED = ("TERM", "resign")
 # The standby leads only after a release. A leader that has resigned campaigns again after the retry period. Other faults get the default lease.
 PLANNED_TIMES = {"LEASEHOLD_LEASE_DURATION": "10m", "LEASEHOLD_RENEW_INTERVAL": "2s", "LEASEHOLD_RETRY_PERIOD": "10s"}

@@ -17,7 +17,7 @@ from run import ROOT, fences_of
 from support.process import kill_at_one_blow, tree_of, wait_for
 
 PAGE = ROOT / "docs/python.md"
-OUTAGE_S = 30  # twice the default lease
+OUTAGE_S = 60  # well beyond the default lease
 SMALLEST, DAEMON = 'print("a report with', "lead\n\nThread("  # words of two recipes
 CLOSED_AT_ONCE = """
 import threading, time
