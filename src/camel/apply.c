@@ -19,7 +19,9 @@ struct reading {
     struct camel_setting camel;
     const struct entry *first_of_camel, *label_key, *label_value;
     bool has_settings;
-    bool has_plain_server;             /* an application's file names the server without a prefix */
+    bool has_plain_server;             /* a key without a prefix names the server, and is ambiguous */
+    const struct entry *common_server; /* the key `server`, if it is ambiguous; see apply_common_server() */
+    bool has_two_servers;              /* that one is the application's, since another key names ours */
     bool configures_service;           /* keys with a prefix configure the cluster service of a released Camel */
     bool names_lease, names_configmap; /* as Camel's type of resource */
 };
@@ -221,6 +223,11 @@ static int apply_entry(struct reading *r, const struct entry *e)
         return 0;
 
     r->has_settings = true;
+    if (key.is_ambiguous && key.owner == KEY_OF_LEASEHOLD && key.id == SETTING_SERVER) {
+        r->common_server = e;
+        return 0;
+    }
+
     int error = key.owner == KEY_OF_CAMEL ? note_camels(r, e, &key) : 0;
     if (error == 0 && has_effect)
         error = resolve_and_set(r, e, &key);
@@ -228,8 +235,32 @@ static int apply_entry(struct reading *r, const struct entry *e)
     return error;
 }
 
-/* Applies an entry if it is an ambiguous credential. Call this after all other entries, since the server decides. `password` belongs to
- * `server` in the same file: either both are ours, or both are the application's. Any other server must not get that password. */
+/* Many applications name their own backend `server`. So that key counts only if no other one names the server, whatever their order, and
+ * its server does not get the kubeconfig's login. Call this after all other entries. */
+static int apply_common_server(struct reading *r)
+{
+    const struct entry *e = r->common_server;
+    r->has_two_servers = r->o->values[SETTING_SERVER].text != NULL;
+    if (r->has_two_servers)
+        return 0;
+
+    struct key key;
+    keys_judge(&r->keys, e, &key);
+    int error = resolve_and_set(r, e, &key);
+    note_server(r, e, &key);
+    r->o->has_doubtful_server = r->has_plain_server;
+    return error;
+}
+
+/* `password` belongs to `server` in the same file: either both are ours, or both are the application's. But a writer who knows the prefix
+ * would have given it to our password. Camel's `oauthToken` has no such prefix. */
+static bool belongs_to_server(const struct reading *r, const struct key *credential)
+{
+    bool is_applications = r->keys.uses_prefix || r->has_two_servers;
+    return r->has_plain_server && (credential->owner == KEY_OF_CAMEL || !is_applications);
+}
+
+/* Applies an entry if it is an ambiguous credential. Call this last, since the server decides. Any other server must not get it. */
 static int apply_credential(struct reading *r, const struct entry *e)
 {
     struct key key;
@@ -238,7 +269,7 @@ static int apply_credential(struct reading *r, const struct entry *e)
         return 0;
 
     bool is_set_with_prefix = r->o->values[key.id].text && !r->o->is_tied_to_server[key.id];
-    if (!r->has_plain_server || is_set_with_prefix)
+    if (!belongs_to_server(r, &key) || is_set_with_prefix)
         return options_warn(r->o, "%s: %.120s is not used: " KEYS_ADVISE_PREFIX, e->origin, e->written, settings_table[key.id].name);
 
     int error = resolve_and_set(r, e, &key);
@@ -259,6 +290,8 @@ int apply_entries(leasehold_options *o, const leasehold_options *target, const c
     int error = 0;
     for (size_t i = 0; error == 0 && i < all->count; i++)
         error = apply_entry(r, &all->list[i]);
+    if (error == 0 && r->common_server)
+        error = apply_common_server(r);
     for (size_t i = 0; error == 0 && i < all->count; i++)
         error = apply_credential(r, &all->list[i]);
     if (error == 0 && r->first_of_camel)

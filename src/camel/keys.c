@@ -59,7 +59,9 @@ struct keys keys_survey(const struct entries *all, const leasehold_options *targ
     for (size_t i = 0; i < all->count; i++) {
         const struct entry *e = &all->list[i];
         bool has_dot = e->written[strcspn(e->written, ".[")] == '.';
-        file.is_applications |= has_dot && !below(e->key, "leasehold") && !is_ours_with_dots(e->key);
+        bool has_prefix = below(e->key, "leasehold") != NULL;
+        file.uses_prefix |= has_prefix;
+        file.is_applications |= has_dot && !has_prefix && !is_ours_with_dots(e->key);
         if (e->rank != ENTRY_INACTIVE && below(e->key, "camel.beans") && strstr(e->value, ".KubernetesClusterService"))
             file.bean = e->key;
     }
@@ -148,7 +150,7 @@ void keys_judge(const struct keys *file, const struct entry *e, struct key *ret)
         camels = e->key == file->bean ? "enabled" : below(e->key, file->bean);
 
     ret->id = SETTINGS;
-    ret->is_ambiguous = file->is_applications && !ours && !camels;
+    ret->is_ambiguous = (file->is_applications || file->uses_prefix) && !ours && !camels;
     answer(ret, KEY_OF_APPLICATION, "");
     if (camels)
         judge_camels(camels, ret);

@@ -20,7 +20,7 @@ enum { KEY_NAME_MAX = 512 };
 struct key {
     enum key_owner owner;
     enum setting_id id;      /* SETTINGS: it changes no setting */
-    bool is_ambiguous;       /* it has no prefix in the file of an application, which may use the same word for itself */
+    bool is_ambiguous;       /* it has no prefix in a file that an application may read, and use the same word for itself */
     char name[KEY_NAME_MAX]; /* in one spelling: ours, or as camel_translate() takes it. LOOKS_ALIKE: advice */
 };
 
@@ -28,6 +28,7 @@ struct key {
 struct keys {
     const leasehold_options *target; /* the file is loaded into these options */
     bool is_applications;            /* it is the file of an application, and not only a list of settings */
+    bool uses_prefix;                /* a key begins with `leasehold.`, so the others may be an application's */
     const char *bean;                /* Camel Main: the key that declares a KubernetesClusterService; NULL: none */
 };
 

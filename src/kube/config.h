@@ -111,6 +111,7 @@ struct kube_options {
     const char *context;                /* NULL or "": current-context of the kubeconfig; an error if there is no kubeconfig */
     enum kube_plugins plugins;          /* if plugins may not run, a kubeconfig that needs one is an error */
     bool credentials_over_http;         /* also send credentials over http; otherwise only over https, or to loopback */
+    bool has_doubtful_server;           /* overrides.server may be a server of an application, and gets no login of a kubeconfig */
     bool in_application;                /* see kube_ignores_application() */
     const char *service_account_folder; /* NULL: KUBE_SERVICE_ACCOUNT_FOLDER */
     /* Returns the value of an environment variable, or NULL. The string must stay valid until loading returns. NULL instead of a function:

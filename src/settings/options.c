@@ -43,6 +43,8 @@ static void unset(leasehold_options *o, size_t id)
 {
     drop(&o->values[id], settings_table[id].type);
     o->is_tied_to_server[id] = false;
+    if (id == SETTING_SERVER)
+        o->has_doubtful_server = false;
     if (setting_names_lock(id))
         o->locks.former[id - SETTING_NAMESPACE].counts = false;
     if (id == SETTING_LOCK_NAME)
@@ -274,6 +276,7 @@ leasehold_options *leasehold_options_copy(const leasehold_options *o)
     if (copy && o) {
         copy->locks = o->locks;
         memcpy(copy->is_tied_to_server, o->is_tied_to_server, sizeof o->is_tied_to_server);
+        copy->has_doubtful_server = o->has_doubtful_server;
         leasehold_options_set_log(copy, o->log, o->log_user);
         copy->host = o->host;
         copy->traits = o->traits;
@@ -316,6 +319,7 @@ void options_move(leasehold_options *o, leasehold_options *from)
         o->is_tied_to_server[i] = from->is_tied_to_server[i];
         from->values[i] = (struct setting_value){ NULL, 0, NULL };
     }
+    o->has_doubtful_server |= from->has_doubtful_server;
     take_hints(o, from);
     for (size_t i = 0; i < from->warning_count && o->warning_count < OPTIONS_WARNINGS_MAX; i++) {
         o->warnings[o->warning_count++] = from->warnings[i];

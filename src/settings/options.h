@@ -228,6 +228,7 @@ struct leasehold_options {
     bool is_needless[SETTINGS];
     /* The value is a credential that only the present `server` may get. Setting another server removes it. */
     bool is_tied_to_server[SETTINGS];
+    bool has_doubtful_server; /* a file names it by a key that may be an application's, so it may be no API server */
     struct lock_hints locks;
     /* About the files that were loaded. A service logs them when it opens. */
     char *warnings[OPTIONS_WARNINGS_MAX];

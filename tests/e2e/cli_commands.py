@@ -308,6 +308,19 @@ class Commands(World):
         wait_for(lambda: self.saw(lambda: json_lines(path), "started_leading", identity="camel-0"), "camel-0 to lead")
         self.assertEqual(self.leasehold("status", "g", "--config", config, "-o", "name").stdout, "camel-0\n")
 
+    def test_the_server_of_an_application_gets_no_login(self):
+        self.kubeconfig.write_text(json.dumps({"current-context": "c", "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u"}}],
+                                               "clusters": [{"name": "c", "cluster": {"server": f"{self.url}/cluster"}}],
+                                               "users": [{"name": "u", "user": {"token": "SECRET"}}]}))
+        config = self.folder / "application.properties"
+        self.fault(action="delay", ms=1, token="SECRET")
+        for key, is_sent in (("server", False), ("leasehold.server", True)):
+            config.write_text(f"spring.application.name = shop\n{key} = {self.url}\n")
+            for words in (("status", "g"), ("run", "g", "--", "true")):
+                result = self.leasehold(*words[:2], "--config", config, *words[2:])
+                self.assertEqual("write leasehold.server" in result.stderr, not is_sent, result.stderr)
+            self.assertEqual(self.request("GET", "/leasehold/faults")["rules"][0]["hits"] > 0, is_sent)
+
     def test_secrets_stay_secret(self):
         for flags in (("--token", "SE\tCRET"), ("--server", "https://me:SECRET@127.0.0.1:1"), ("--server", self.url, "--username", "a:b", "--password", "SECRET"),
                       ("--server", self.url, "--token", "SECRET", "--username", "me"), ("--server", self.url, "--client-key-data", "SECRET")):

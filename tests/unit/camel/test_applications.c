@@ -225,9 +225,16 @@ static void a_credential_without_a_prefix_needs_its_server_beside_it(void **stat
         { "a.b=c\nserver=${NONE:}\npassword=p", "" },
         { "a.b=c\nleasehold.token=ours\ntoken=t", "ours" },
         { "a.b=c\nserver=https://a\nleasehold.token=ours\ntoken=t", "ours" },
+        { "leasehold.lock=lease\ntoken=t\ntoken-file=f\noauthToken=t", "" },
+        { "username=u\npassword=p\nleasehold.server=https://a", "" },
+        { "username: u\npassword: p\nleasehold:\n  server: https://a", "" },
+        { "server=https://a\nusername=u\npassword=p\nleasehold.lock=lease", "" },
+        { "a.b=c\nmasterUrl=https://a\npassword=p\nleasehold.lock=lease", "" },
+        { "a.b=c\nserver=https://broker\npassword=p\nmasterUrl=https://a", "" },
         /* Ours. */
         { "username=u\npassword=p", "up" },
-        { "leasehold.lock=lease\ntoken=t", "t" },
+        { "server=https://a\nlock.name=x\nusername=u\npassword=p", "up" },
+        { "masterUrl=https://a\noauthToken=t\nleasehold.lock=lease", "t" },
         { "a.b=c\nleasehold.username=u\n" SPRING "password=p", "up" },
         { "a.b=c\nserver=https://a\nusername=u\npassword=p", "up" },
         { "a.b=c\ntoken=old\ntoken=t\n%dev.token=dev\nserver=https://a", "t" },
@@ -274,6 +281,49 @@ static void a_credential_without_a_prefix_goes_to_no_other_server(void **state)
     reads("server=https://b\ntoken=ours"); /* no application reads this file */
     assert_int_equal(leasehold_options_load_environment(o), 0);
     assert_string_equal(credentials(o), "ours");
+}
+
+static void a_server_without_a_prefix_is_doubtful_beside_an_application(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *text, *server;
+        bool is_doubtful;
+    } cases[] = {
+        { "a.b=c\nserver=https://b", "https://b", true },
+        { "leasehold.lock=lease\nserver=https://b", "https://b", true },
+        { "server: https://b\nleasehold:\n  lock: lease", "https://b", true },
+        { "server=https://a\n%prod.server=https://b", "https://b", true },
+        { "a.b=c\nserver=", "", false },
+        { "server=https://a", "https://a", false },
+        { "a.b=c\nmasterUrl=https://a", "https://a", false },
+        /* Any other key wins. */
+        { "server=https://b\nleasehold.server=https://a", "https://a", false },
+        { "leasehold.server=https://a\nserver=https://b", "https://a", false },
+        { "leasehold.server=\nserver=${NONE}", "", false },
+        { SPRING "master-url=https://a\nserver=https://b", "https://a", false },
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        reads(cases[i].text);
+        if (strcmp(options_value(o, SETTING_SERVER), cases[i].server) != 0 || o->has_doubtful_server != cases[i].is_doubtful)
+            fail_msg("%s\ngives the server \"%s\", doubtful: %d", cases[i].text, options_value(o, SETTING_SERVER), o->has_doubtful_server);
+    }
+}
+
+static void the_doubt_lasts_until_the_server_is_set_again(void **state)
+{
+    (void)state;
+    reads("a.b=c\nserver=https://b");
+    assert_int_equal(leasehold_options_load_environment(o), 0);
+    leasehold_options *copy = leasehold_options_copy(o);
+    assert_true(copy->has_doubtful_server);
+    assert_int_equal(leasehold_options_set(copy, "server", "https://b"), 0);
+    assert_false(copy->has_doubtful_server);
+    leasehold_options_unref(copy);
+
+    setenv("LEASEHOLD_SERVER", "https://a", 1);
+    assert_int_equal(leasehold_options_load_environment(o), 0);
+    assert_false(o->has_doubtful_server);
 }
 
 static void a_source_that_is_not_read_gets_a_warning(void **state)
@@ -477,6 +527,8 @@ int main(void)
         cmocka_unit_test_teardown(a_key_without_effect_gets_a_warning, ends),
         cmocka_unit_test_teardown(a_credential_without_a_prefix_needs_its_server_beside_it, ends),
         cmocka_unit_test_teardown(a_credential_without_a_prefix_goes_to_no_other_server, ends),
+        cmocka_unit_test_teardown(a_server_without_a_prefix_is_doubtful_beside_an_application, ends),
+        cmocka_unit_test_teardown(the_doubt_lasts_until_the_server_is_set_again, ends),
         cmocka_unit_test_teardown(a_source_that_is_not_read_gets_a_warning, ends),
         cmocka_unit_test_teardown(a_file_of_variables_gets_a_warning, ends),
         cmocka_unit_test_teardown(only_the_application_may_have_a_nul, ends),

@@ -40,6 +40,55 @@ static void settings_say_otherwise_than_a_kubeconfig(void **state)
     kube_config_free(config);
 }
 
+static bool has_login(const struct kube_options *options)
+{
+    struct kube_config *c = load(options);
+    bool has = c->token || c->token_file || c->password || c->client_key.data || c->exec || c->login;
+    kube_config_free(c);
+    return has;
+}
+
+static void a_doubtful_server_gets_no_login_of_the_kubeconfig(void **state)
+{
+    (void)state;
+    static const char *const logins[] = {
+        "token: SECRET",
+        "tokenFile: t",
+        "username: me, password: SECRET",
+        "client-certificate: c.pem, client-key: k.pem",
+        "auth-provider: {name: oidc, config: {id-token: SECRET}}",
+        "exec: {apiVersion: client.authentication.k8s.io/v1, command: /bin/true, interactiveMode: Never}",
+    };
+    static const struct {
+        const char *url;
+        bool is_its_own;
+    } servers[] = {
+        { "https://api.example:6443/p", true },   { "https://api.example:6443/p/", true }, { "https://api.example:6443", false },
+        { "https://api.example:6443/pq", false }, { "https://backend.example", false },    { "http://127.0.0.1:8080", false },
+    };
+    put("t", "SECRET\n");
+    put("k.pem", KEY);
+    put("c.pem", PEM);
+
+    for (size_t i = 0; i < sizeof logins / sizeof *logins; i++) {
+        put_config("config", ", certificate-authority: c.pem", logins[i], "");
+        for (size_t j = 0; j < sizeof servers / sizeof *servers; j++) {
+            struct kube_options options = { .kubeconfig = in_folder("config"),
+                                            .plugins = KUBE_PLUGINS_YES,
+                                            .overrides.server = servers[j].url };
+            assert_true(has_login(&options));
+            options.has_doubtful_server = true;
+            assert_int_equal(has_login(&options), servers[j].is_its_own);
+        }
+    }
+
+    struct kube_options options = { .kubeconfig = in_folder("config"), .has_doubtful_server = true };
+    options.overrides = (struct kube_overrides){ .server = "https://backend.example", .token = "of-the-settings" };
+    struct kube_config *config = load(&options);
+    assert_string_equal(config->token, "of-the-settings");
+    kube_config_free(config);
+}
+
 static void a_token_and_a_password_are_one_too_many(void **state)
 {
     (void)state;
@@ -231,6 +280,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(settings_say_otherwise_than_a_kubeconfig, make_folder, remove_folder),
+        cmocka_unit_test_setup_teardown(a_doubtful_server_gets_no_login_of_the_kubeconfig, make_folder, remove_folder),
         cmocka_unit_test_setup_teardown(a_token_and_a_password_are_one_too_many, make_folder, remove_folder),
         cmocka_unit_test_setup_teardown(a_passphrase_opens_what_is_encrypted, make_folder, remove_folder),
         cmocka_unit_test_setup_teardown(clusters_and_users_can_be_chosen, make_folder, remove_folder),
