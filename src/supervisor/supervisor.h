@@ -60,7 +60,7 @@ struct supervisor_options {
     bool in_container;          /* the terminal is one that users attach to, so input that a standby has got there is discarded */
     bool once;                  /* --once: end with SUPERVISOR_EXIT_LOST after the first loss of leadership */
     int64_t interval_ns;        /* with `once`: the next run of the job is due so long after supervisor_run() has begun; 0: none is */
-    bool allow_new_privs;       /* --allow-new-privs: CMD may gain privileges by exec; we may then lack the right to kill it */
+    bool allow_new_privs;       /* CMD may gain privileges by exec; we may then lack the right to kill it */
     bool use_cgroup;            /* put CMD into its own cgroup v2 leaf if possible, so that the whole tree can be killed at once */
     int64_t stop_timeout_ns;    /* --stop-timeout: time to stop after a loss, and for a job's processes; at most until kill_at */
     int64_t outage_timeout_ns;  /* if longer, it replaces that when no renewal comes; at most until kill_at */

@@ -13,6 +13,7 @@ import time
 
 import pytest
 from support import LEASEHOLD
+from support.process import alone
 from support.proxy import Proxy
 from support.server import DevServer, free_port
 
@@ -247,13 +248,15 @@ def test_a_healthy_check_warns_only_of_the_node_even_with_an_old_server() -> Non
 
 
 NOBODY = ("--reuid=65534", "--regid=65534", "--clear-groups")
+AS_PID_1 = (*alone(), "setpriv")
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+@pytest.mark.skipif(os.geteuid() != 0 or not alone(), reason="needs root, and namespaces")
 @pytest.mark.parametrize(("container", "options", "advice"), [
-    (NOBODY, (), "--allow-new-privs"), (NOBODY, ("--allow-new-privs",), None), ((), ("--run-as=65534:65534",), "--allow-new-privs"),
+    (NOBODY, (), "give --allow-new-privs"), (NOBODY, ("--allow-new-privs",), None), ((), ("--run-as=65534:65534",), "give --allow-new-privs"),
     (("--no-new-privs",), (), None),
-    ((*NOBODY, "--no-new-privs"), ("--allow-new-privs",), "--allow-new-privs, and also set allowPrivilegeEscalation: true")])
+    ((*NOBODY, "--no-new-privs"), (), "give --allow-new-privs, and also set allowPrivilegeEscalation: true"),
+    ((*AS_PID_1, *NOBODY), (), None), ((*AS_PID_1, *NOBODY, "--no-new-privs"), (), "set allowPrivilegeEscalation: true")])
 def test_file_capabilities_are_named_if_run_loses_them(container: tuple[str, ...], options: tuple[str, ...], advice: str | None) -> None:
     with DevServer(LEASEHOLD) as dev, tempfile.TemporaryDirectory() as folder:  # other users cannot reach tmp_path
         os.chmod(folder, 0o755)
@@ -262,5 +265,5 @@ def test_file_capabilities_are_named_if_run_loses_them(container: tuple[str, ...
         checked, worked = (subprocess.run(["setpriv", *container, leasehold, command, "web", f"--server={dev.url}", "--lease-duration=10m", *options,
                                            "--", grep, "CapEff", "/proc/self/status"], cwd="/", env={"PATH": os.environ["PATH"]},
                                           capture_output=True, text=True, check=True).stdout for command in ("__preflight", "run"))
-    assert re.findall(r"warn  command: .* file capabilities; .* give (.*)", checked) == ([advice] if advice else []), checked
+    assert re.findall(r"warn  command: .* file capabilities; .*if it needs them, (.*)", checked) == ([advice] if advice else []), checked
     assert (int(worked.split()[1], 16) == 0) == bool(advice), worked

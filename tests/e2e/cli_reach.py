@@ -1,6 +1,7 @@
-"""`leasehold run` without the capability KILL, and a worker that changes its user."""
+"""`leasehold run` without the capability KILL, and a worker that changes its user, also by a set-user-ID program."""
 import errno
 import os
+import shutil
 import signal
 import subprocess
 import unittest
@@ -14,6 +15,7 @@ from support.seccomp import ERRNO, forbid
 
 NO_KILL = ("setpriv", "--bounding-set=-kill")
 USER = "43210"
+AS_USER = ("setpriv", f"--reuid={USER}", f"--regid={USER}", "--clear-groups")
 # Ignores the stop signal. Its second process has its own session, where the kernel's backstop for the process group does not reach it.
 STUBBORN = ("--ignore-term", "--children", "1", "--daemonize")
 REFUSAL = "may not signal process"
@@ -162,3 +164,38 @@ class Reach(Workers):
         signal_all([pid for pid in tree_of(process.pid) if name_of(pid) == "keeper"], signal.SIGKILL)
         self.await_log("no longer renews the lease")
         self.assertNotIn("killed the worker", self.log())
+
+    # ---- set-user-ID and set-group-ID programs ----
+
+    def privileged_copy(self, program: str, mode: int) -> str:
+        """It belongs to root. Only the group of USER can reach it."""
+        if status_of(os.getpid())["NoNewPrivs"] == "1" or os.statvfs(self.folder).f_flag & os.ST_NOSUID:
+            self.skipTest("this user may not run set-user-ID programs")
+        os.chown(self.folder, 0, int(USER))
+        self.folder.chmod(0o770)
+        path = shutil.copy(str(shutil.which(program)), self.folder)
+        os.chmod(path, mode)
+        return path
+
+    def run_words(self, *flags: str) -> tuple[str, ...]:
+        """Other users may be unable to reach the build."""
+        self.kubeconfig.chmod(0o644)
+        return (shutil.copy(LEASEHOLD, self.folder), "run", "g", "--identity=a", "--user-agent=cut-off", *self.times, *flags, "--")
+
+    def test_only_the_worker_of_pid_1_gains_privileges(self) -> None:
+        program = self.privileged_copy("id", 0o2755)
+        for prefix, flags, group in (((*alone(), *AS_USER), (), "0"), ((*alone(), *AS_USER), ("--once-every=1h",), "0"),
+                                     (AS_USER, (), USER), (AS_USER, ("--once-every=1h", "--force"), USER),
+                                     (alone(), (f"--run-as={USER}:{USER}",), USER)):
+            done = subprocess.run([*prefix, *self.run_words(*flags), program, "-g"], env=self.environment, cwd="/", capture_output=True, text=True, check=True)
+            self.assertEqual(done.stdout.strip(), group, (prefix, flags))
+
+    @pytest.mark.timed
+    def test_a_worker_that_has_become_root_dies_with_its_container(self) -> None:
+        sudo = self.privileged_copy("setpriv", 0o4755)
+        process = self.spawn(*alone(), *AS_USER, *self.run_words(), sudo, "--reuid=0", STAMPER, self.folder / "a.stamps", *STUBBORN, cwd="/")
+        wait_for(lambda: len({pid for _, pid in self.stamps("a")}) >= 2, "the worker")
+        self.workers = [pid for pid in tree_of(process.pid) if name_of(pid) == "stamper"]
+        self.assertEqual({status_of(pid)["Uid"].split()[0] for pid in self.workers}, {"0"})
+        self.assert_fails_over_safely()
+        self.assertEqual(process.wait(30), 125)

@@ -76,9 +76,9 @@ static void examine_reach(const struct doctor_run *run, struct doctor_machine *m
         return;
 
     int proc_fd = open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    m->reach = reach_of(proc_fd, run->pid ? run->pid : getpid());
+    m->reach = reach_of(proc_fd, doctor_run_pid(run));
     m->signal_error = try_signal();
-    m->allows_new_privs = run->arguments.values[FLAG_ALLOW_NEW_PRIVS] != NULL;
+    m->allows_new_privs = run->arguments.values[FLAG_ALLOW_NEW_PRIVS] && doctor_run_pid(run) != 1;
     fd_close(proc_fd);
 }
 

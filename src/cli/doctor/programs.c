@@ -116,13 +116,13 @@ static bool worker_is_root(const struct doctor_run *run)
 static void examine_capabilities(const struct doctor_run *run, const char *path, struct doctor_report *r)
 {
     bool container_forbids = prctl(PR_GET_NO_NEW_PRIVS, 0, 0, 0, 0) == 1;
-    bool can_gain = run->arguments.values[FLAG_ALLOW_NEW_PRIVS] && !container_forbids;
-    if (can_gain || worker_is_root(run) || getxattr(path, "security.capability", NULL, 0) <= 0)
+    bool run_allows = run_config_allows_new_privs(&run->config, doctor_run_pid(run) == 1);
+    if ((run_allows && !container_forbids) || worker_is_root(run) || getxattr(path, "security.capability", NULL, 0) <= 0)
         return;
 
     doctor_find(r, DOCTOR_WARN, "command", "%s would lose its file capabilities", path);
-    doctor_advise(r, "if it needs them, give --allow-new-privs%s",
-                  container_forbids ? ", and also set allowPrivilegeEscalation: true" : "");
+    doctor_advise(r, "if it needs them, %s%s%s", run_allows ? "" : "give --allow-new-privs",
+                  !run_allows && container_forbids ? ", and also " : "", container_forbids ? "set allowPrivilegeEscalation: true" : "");
 }
 
 /* Only here is it known whether a variable of the image, or of a Secret, sets the option. */

@@ -396,6 +396,11 @@ bool run_config_has_own_container(const struct run_config *c)
     return is_converted && !is_job && (works_alone || run_config_has_hook(c));
 }
 
+bool run_config_allows_new_privs(const struct run_config *c, bool is_pid_1)
+{
+    return c->supervisor.allow_new_privs || (is_pid_1 && !c->run_as);
+}
+
 void run_config_free(struct run_config *c)
 {
     if (c->has_slots)

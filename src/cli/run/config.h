@@ -94,6 +94,10 @@ struct run_config {
  * at once continue nothing, but their hook can drain the container. */
 bool run_config_has_own_container(const struct run_config *c);
 
+/* True if CMD may gain privileges by a set-user-ID program. PID 1 can end any process, since its exit ends the container. With --run-as,
+ * the user has asked for a worker without privileges. */
+bool run_config_allows_new_privs(const struct run_config *c, bool is_pid_1);
+
 static inline bool run_config_has_hook(const struct run_config *c)
 {
     return c->pre_stop.action != VITAL_NONE;

@@ -23,7 +23,8 @@ const struct setting run_flags[FLAGS + 1] = {
                              .help = "time for CMD to stop after TERM or INT, in a handover, or after a failed probe; also in an "
                                      "outage, unless --stop-timeout is set; the preStop hook in LEASEHOLD_PRE_STOP gets as long [25s]" },
     [FLAG_POD_HAS_DATA] = { "pod-has-data", 0, NULL, .traits = SETTING_IS_IGNORED },
-    [FLAG_ALLOW_NEW_PRIVS] = { "allow-new-privs", 0, NULL, .help = "let CMD gain privileges, as a set-user-ID program does" },
+    [FLAG_ALLOW_NEW_PRIVS] = { "allow-new-privs", 0, NULL,
+                               .help = "let CMD gain privileges, as a set-user-ID program does; the default for PID 1 without --run-as" },
     [FLAG_RUN_AS] = { "run-as", 0, "USER[:GROUP]", .help = "run CMD as this user; Leasehold itself must run as root" },
     [FLAG_ON_OUTAGE] = { "on-outage", 0, "stop|pause",
                          .help = "while the lease cannot be renewed: stop CMD, or freeze it until the lease is renewed [stop]" },

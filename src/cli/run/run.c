@@ -318,6 +318,7 @@ static int run(struct run *r)
         return SUPERVISOR_EXIT_FAILURE;
     prepare_options(r);
 
+    s.allow_new_privs = run_config_allows_new_privs(c, r->pid == 1);
     s.in_container = s.in_application || r->pid == 1 || getenv("KUBERNETES_SERVICE_HOST");
     s.image_signal = s.in_application ? stop_signal_of_image(c->local_lock) : 0;
     s.hold = c->local_lock ? hold_local_lock : NULL;
