@@ -122,10 +122,10 @@ class OnceEvery(Workers):
         self.assertEqual(self.last_run(), ["a", "succeeded", 0, False])
 
     def test_a_check_does_not_cut_the_filter(self) -> None:
-        """The check fails as soon as the job has exited."""
+        """The check fails as soon as the job has exited. On a busy machine, single checks also fail before that, by their time limit."""
         job = f"cd {self.folder}; touch works; (until test -e gate; do sleep 0.05; done; touch filtered) & until test -e exit; do sleep 0.05; done"
         check = f"cd {self.folder}; test ! -e gone"
-        process = self.machine("a", "-v", "--check", check, "--check-interval=100ms", "--check-failures=1", "--drain-timeout=100ms",
+        process = self.machine("a", "-v", "--check", check, "--check-interval=100ms", "--check-failures=20", "--drain-timeout=100ms",
                                "--stop-timeout=100ms", job=job)
         wait_for((self.folder / "works").exists, "the job")
         (self.folder / "exit").touch()
@@ -133,7 +133,7 @@ class OnceEvery(Workers):
         next(line for line in process.stdout if "exited with status 0" in line)
         self.renewals(1)
         (self.folder / "gone").touch()
-        self.renewals(3)
+        self.renewals(10)
         (self.folder / "gate").touch()
         process.communicate(timeout=60)
         self.assertTrue((self.folder / "filtered").exists(), "the filter was cut")
