@@ -1,6 +1,6 @@
 /* The state of the keeper, shared by its files: keeper.c detects events, keeper_orders.c carries out the orders that keeper_states.c
- * gives, keeper_starting.c decides whether a signal is withheld, keeper_hook.c holds the hook's signals, and keeper_background.c
- * follows a job's background processes.
+ * gives, keeper_starting.c decides whether a signal is withheld, keeper_hook.c holds the hook's signals, keeper_job.c decides
+ * whether a stop interrupts a job, and keeper_background.c follows a job's background processes.
  *
  * Other files use only keeper_main() of shared.h. */
 #ifndef LEASEHOLD_SUPERVISOR_KEEPER_H
@@ -34,6 +34,9 @@
 /* So long the keeper holds a signal of the preStop hook, and so many at most. See keeper_hook.c. */
 #define KEEPER_HOLD_NS (100 * NS_PER_MS)
 enum { KEEPER_HELD_MAX = 8 };
+
+/* So long after a job's exit, a process that it has just forked may still become a filter. */
+#define KEEPER_FILTER_BEGINS_NS NS_PER_S
 
 /* A candidate that has not led after this time counts as a standby even if it has seen no leader, as in an outage. */
 #define KEEPER_FIRST_START_NS (10 * NS_PER_S)
@@ -82,6 +85,7 @@ struct keeper_term {
     int64_t signalled_at;  /* when CMD got the stop signal; 0: not yet */
     unsigned looks;        /* at the leftovers that wait */
     bool is_hurried;       /* a reason to stop has come while a job's background processes finish */
+    bool has_only_strays;  /* FILTERS_ENDED was sent */
     int wait_status;       /* of CMD, as from waitpid(2) */
     enum supervisor_outcome outcome;
 
@@ -194,6 +198,9 @@ void keeper_report(const struct keeper *k, enum log_event_kind kind, enum superv
 /* Sends a signal to CMD, or with --signal-group to its process group. */
 void keeper_signal_cmd(struct keeper *k, int signal);
 
+/* The same for a signal that asks CMD to stop. */
+void keeper_send_stop_signal(struct keeper *k, int signal);
+
 /* Returns the stop signal that CMD would get now. */
 int keeper_stop_signal(const struct keeper *k);
 
@@ -218,9 +225,22 @@ void keeper_background_on_signals(struct keeper *k);
 void keeper_background_on_kill(struct keeper *k);
 void keeper_background_on_reaped(struct keeper *k, pid_t pid, int status);
 
-/* Call this before the work gets a stop signal or is killed. If the lease is lost, a job then counts as cut off whatever its status: many
- * programs exit with 0 at the signal, and a filter's status is not known. In a planned stop, CMD's status counts unless a filter is cut. */
-void keeper_note_cut(struct keeper *k);
+/* Returns true, once a term, when a scheduled job has exited with 0, and only stray processes are left of it. */
+bool keeper_background_take_end_of_filters(struct keeper *k);
+
+/* Call this before CMD gets its stop signal. Many jobs give up at the signal, and exit with 0. Only a job that ignores it has surely run to
+ * its end. */
+void keeper_job_on_stop_signal(struct keeper *k, int signal);
+
+/* Call this when CMD was reaped. At a shutdown, a job can get TERM and give up before the reaper has passed on its own TERM. */
+void keeper_job_on_exit(struct keeper *k);
+
+/* Call this before the work is stopped or killed. If the lease is lost, a job then counts as cut off whatever its status, unless it has
+ * exited, and only stray processes are left of it. */
+void keeper_job_on_cut(struct keeper *k);
+
+/* True if the keeper itself was sent TERM, as all processes are at a shutdown. It blocks that signal. */
+bool keeper_job_sees_shutdown(const struct keeper *k);
 
 /* Notes and logs the result of a signal for the leftovers. */
 void keeper_report_leftovers(struct keeper *k, bool has_reached);

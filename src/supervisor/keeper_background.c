@@ -41,6 +41,17 @@ void keeper_background_look(struct keeper *k)
         k->term.stop.background_ended_at = clock_boot_ns();
 }
 
+bool keeper_background_take_end_of_filters(struct keeper *k)
+{
+    struct keeper_term *t = &k->term;
+    bool awaits_success = k->options->interval_ns != 0 && t->wait_status == 0 && !t->is_cut_off;
+    if (!is_finishing(k) || !awaits_success || t->has_only_strays)
+        return false;
+
+    t->has_only_strays = clock_boot_ns() >= t->stop.ended_at + KEEPER_FILTER_BEGINS_NS && !leftovers_may_have_filter(&k->leftovers);
+    return t->has_only_strays;
+}
+
 void keeper_background_log_cut(struct keeper *k, int64_t now)
 {
     if (leftovers_has_background(&k->leftovers))
@@ -77,12 +88,28 @@ void keeper_background_on_kill(struct keeper *k)
         note_cut_filter(k);
 }
 
-/* At a shutdown, TERM reaches all processes. The filter can die before we get ours. With a handler, it exits with an error instead. */
+/* A job may send TERM to its own filter, and exit at once. A filter without a handler was not counted, since it was dying. One with a
+ * handler cleans up first, and may then raise the signal again, as `timeout` and bash do. The kernel does not tell who has sent it. */
+static bool job_may_have_sent_term(struct keeper *k, const struct tree_process *filter)
+{
+    bool is_soon = clock_boot_ns() < k->term.stop.ended_at + k->options->stop_timeout_ns;
+    return is_soon && waiting_handles_term(&k->leftovers.waiting, filter);
+}
+
+static bool was_stopped(struct keeper *k, const struct tree_process *filter, int status)
+{
+    /* At a shutdown, TERM reaches all processes. A filter with a handler then exits with any error. */
+    if (k->asked || keeper_job_sees_shutdown(k))
+        return status != 0;
+    if (supervisor_ended_by_term(status))
+        return !job_may_have_sent_term(k, filter);
+    return WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL;
+}
+
 void keeper_background_on_reaped(struct keeper *k, pid_t pid, int status)
 {
-    bool was_killed = WIFSIGNALED(status) && (WTERMSIG(status) == SIGTERM || WTERMSIG(status) == SIGKILL);
-    bool was_stopped = was_killed || (status != 0 && k->asked);
+    const struct tree_process p = { .pid = pid };
 
-    if (was_stopped && filters_have_time_left(k) && waiting_is_filter(&k->leftovers.waiting, &(struct tree_process){ .pid = pid }))
+    if (filters_have_time_left(k) && waiting_is_filter(&k->leftovers.waiting, &p) && was_stopped(k, &p, status))
         note_cut_filter(k);
 }

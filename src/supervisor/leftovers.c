@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/proc.h"
+#include "supervisor/listening.h"
 
 /* WINCH has no effect without a handler. */
 static bool ignores(const struct leftovers *l, const struct tree_process *p)
@@ -44,6 +45,25 @@ void leftovers_note_group(struct leftovers *l)
     l->count = 0;
     l->group_has_signal = true;
     tree_visit(l->proc_fd, getpid(), remember_member, l);
+}
+
+struct group_survey {
+    const struct leftovers *leftovers;
+    int signal;
+    bool heeds;
+};
+
+static void survey_member(void *survey, const struct tree_process *p)
+{
+    struct group_survey *s = survey;
+    if (p->alive && p->group == s->leftovers->group && !listening_ignores(s->leftovers->proc_fd, p->pid, s->signal))
+        s->heeds = true;
+}
+
+bool leftovers_group_heeds(const struct leftovers *l, int signal)
+{
+    struct group_survey survey = { .leftovers = l, .signal = signal };
+    return tree_visit(l->proc_fd, getpid(), survey_member, &survey) < 0 || survey.heeds;
 }
 
 /* A program can ignore the signal because it has got it already, and is saving. */
@@ -99,6 +119,31 @@ bool leftovers_has_filter(struct leftovers *l)
 static bool group_lives(const struct leftovers *l)
 {
     return kill(-l->group, 0) == 0 || errno != ESRCH;
+}
+
+struct doubt_search {
+    struct filter_search filter;
+    bool shows_group, hides_input;
+};
+
+static void find_filter_or_doubt(void *search, const struct tree_process *p)
+{
+    struct doubt_search *s = search;
+    const struct leftovers *l = s->filter.leftovers;
+
+    find_filter(&s->filter, p);
+    s->shows_group |= p->group == l->group;
+    s->hides_input |= p->alive && is_in_our_session(p) && waiting_input_is_hidden(l->proc_fd, p->pid);
+}
+
+bool leftovers_may_have_filter(struct leftovers *l)
+{
+    struct doubt_search search = { .filter.leftovers = l };
+    if (tree_visit(l->proc_fd, getpid(), find_filter_or_doubt, &search) < 0 || search.filter.found)
+        return true;
+
+    bool hides_group = !search.shows_group && group_lives(l);
+    return search.hides_input || hides_group;
 }
 
 bool leftovers_has_background(struct leftovers *l)

@@ -36,6 +36,11 @@ bool listening_ignores(int proc_fd, pid_t pid, int signal)
     return has(mask_of(proc_fd, pid, "\nSigIgn:"), signal);
 }
 
+bool listening_is_pending(int proc_fd, pid_t pid, int signal)
+{
+    return has(mask_of(proc_fd, pid, "\nShdPnd:") | mask_of(proc_fd, pid, "\nSigPnd:"), signal);
+}
+
 bool listening_is_shell(int proc_fd, pid_t pid)
 {
     char file[FILE_NAME_MAX], program[TEXT_MAX];

@@ -14,6 +14,9 @@ bool listening_for(int proc_fd, pid_t pid, int signal);
 /* True if the process has set the signal to be ignored. */
 bool listening_ignores(int proc_fd, pid_t pid, int signal);
 
+/* True if the signal was sent to the process or its first thread, and has not been handled. A fatal signal stays pending until the end. */
+bool listening_is_pending(int proc_fd, pid_t pid, int signal);
+
 /* True if the process runs a shell, by the name of its program. */
 bool listening_is_shell(int proc_fd, pid_t pid);
 

@@ -22,6 +22,7 @@
  *   STOP_ASKED                 closes the election. If there is work, the keeper has already sent the stop signal, and the elector
  *                              renews until WORK_STOPPED. Then it releases the lease and sends DONE
  *   CMD_EXITED                 keeps renewing: descendants of CMD still live, and the keeper stops them
+ *   FILTERS_ENDED              records the success of a job
  *   WORK_OUT_OF_REACH          keeps renewing until WORK_STOPPED, also after the term has ended by an outage
  *   WORK_STOPPED, run_ends     closes the election, releases the lease and sends DONE
  *   WORK_STOPPED, !run_ends    steps down, releases the lease if it still holds it, and campaigns again; new work has a new term
@@ -71,6 +72,8 @@ enum supervisor_message_kind {
     /* For a CMD that is starting, see keeper_starting.c. */
     SUPERVISOR_SIGNAL_WITHHELD, /* to the elector. term: CMD has not got its stop signal, so a probe can still show that it has started */
     SUPERVISOR_HAS_STARTED,     /* to the keeper. term: a probe has shown that */
+    /* For --once-every, to the elector. */
+    SUPERVISOR_FILTERS_ENDED, /* term: the job has exited with 0, and only stray processes are left of it */
     SUPERVISOR_MESSAGE_KINDS
 };
 

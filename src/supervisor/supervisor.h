@@ -98,6 +98,12 @@ struct supervisor_options supervisor_options_default(void);
  * if the user has asked the run to end, it keeps the drain timeout. */
 int64_t supervisor_stop_grace_ns(const struct supervisor_options *options, bool is_asked, bool awaits_turn);
 
+/* Returns the exit code of a run that is asked to end before CMD has begun. A scheduled job has then not done its work. */
+static inline int supervisor_exit_code_without_work(const struct supervisor_options *options)
+{
+    return options->interval_ns != 0 ? SUPERVISOR_EXIT_LOST : SUPERVISOR_EXIT_STANDBY;
+}
+
 /* The elector. It is called in its own process, where only the watchdog thread of the supervisor runs beside it. stdin and stdout are
  * /dev/null, SIGPIPE is ignored, and the signals that the reaper handles have no effect: all orders arrive on `keeper_fd`, as messages of
  * message.h. `keeper_fd` is non-blocking and close-on-exec. Open connections and start threads in this function, never before

@@ -1,11 +1,11 @@
 #include "supervisor/waiting.h"
 
+#include <errno.h>
 #include <signal.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/proc.h"
 #include "supervisor/listening.h"
 
 /* ---- the list ---- */
@@ -34,7 +34,7 @@ static struct waiting_process *find_or_add(struct waiting *w, const struct tree_
 
 /* What holds for a process or for one above it. */
 struct lineage {
-    bool is_below_program, is_filter, has_waited;
+    bool is_below_program, is_filter, handles_term, has_waited;
 };
 
 static struct lineage lineage_of(struct waiting *w, const struct tree_process *p)
@@ -48,6 +48,7 @@ static struct lineage lineage_of(struct waiting *w, const struct tree_process *p
     for (size_t steps = 0; at && steps < w->count; at = find(w, at->process.parent), steps++) {
         found.is_below_program |= at->stops_children && at->process.pid != p->pid;
         found.is_filter |= at->is_filter;
+        found.handles_term |= at->handles_term;
         found.has_waited |= at->has_waited;
     }
     return found;
@@ -60,13 +61,24 @@ struct survey {
     int proc_fd, signal;
 };
 
-static bool reads_pipe_of_worker(int proc_fd, pid_t pid)
+/* Returns 0, or -1 with errno. */
+static int stat_input(int proc_fd, pid_t pid, struct stat *ret)
 {
     char name[32];
+    snprintf(name, sizeof name, "%d/fd/0", (int)pid);
+    return fstatat(proc_fd, name, ret, 0);
+}
+
+bool waiting_input_is_hidden(int proc_fd, pid_t pid)
+{
+    return stat_input(proc_fd, pid, &(struct stat){ 0 }) != 0 && errno != ENOENT;
+}
+
+static bool reads_pipe_of_worker(int proc_fd, pid_t pid)
+{
     struct stat input, ours = { 0 };
 
-    snprintf(name, sizeof name, "%d/fd/0", (int)pid);
-    if (fstatat(proc_fd, name, &input, 0) != 0 || !S_ISFIFO(input.st_mode))
+    if (stat_input(proc_fd, pid, &input) != 0 || !S_ISFIFO(input.st_mode))
         return false;
 
     fstat(STDIN_FILENO, &ours); /* CMD has inherited it, and it does not end with the worker */
@@ -76,14 +88,18 @@ static bool reads_pipe_of_worker(int proc_fd, pid_t pid)
 /* A job that stops its own pipeline can exit before the signal takes effect. The end of that pipeline is no cut. */
 static bool is_being_killed(int proc_fd, pid_t pid)
 {
-    uint64_t pending = 0;
-    proc_read_status(proc_fd, pid, "\nShdPnd:", 16, &pending);
-    return pending & (1U << (SIGTERM - 1) | 1U << (SIGKILL - 1));
+    return listening_is_pending(proc_fd, pid, SIGTERM) || listening_is_pending(proc_fd, pid, SIGKILL);
 }
 
 bool waiting_is_job_filter(int proc_fd, pid_t pid)
 {
     return reads_pipe_of_worker(proc_fd, pid) && !is_being_killed(proc_fd, pid);
+}
+
+/* A process may ignore TERM because it has got it, and is cleaning up. */
+static bool handles_term(int proc_fd, pid_t pid)
+{
+    return listening_for(proc_fd, pid, SIGTERM) || listening_ignores(proc_fd, pid, SIGTERM);
 }
 
 static void note(void *survey, const struct tree_process *p)
@@ -98,10 +114,13 @@ static void note(void *survey, const struct tree_process *p)
     known->is_found = true;
     known->listens = listens;
     known->stops_children = listens && !listening_is_shell(s->proc_fd, p->pid);
-    if (s->waiting->job_has_exited)
-        known->is_filter = known->is_filter || waiting_is_job_filter(s->proc_fd, p->pid);
-    else
+    if (!s->waiting->job_has_exited) {
         known->is_filter = !listens && reads_pipe_of_worker(s->proc_fd, p->pid);
+    } else if (!known->is_filter) {
+        known->handles_term = handles_term(s->proc_fd, p->pid); /* first, since a filter drops its handler before it raises the signal */
+        known->is_filter = waiting_is_job_filter(s->proc_fd, p->pid);
+        known->handles_term &= known->is_filter;
+    }
 }
 
 /* A loop over a pipe looks like a filter. But if a process below it listens for the signal, that one does the work, and needs its time. */
@@ -159,6 +178,11 @@ bool waiting_has_held(struct waiting *w, const struct tree_process *p)
 bool waiting_is_filter(struct waiting *w, const struct tree_process *p)
 {
     return lineage_of(w, p).is_filter;
+}
+
+bool waiting_handles_term(struct waiting *w, const struct tree_process *p)
+{
+    return lineage_of(w, p).handles_term;
 }
 
 bool waiting_has_lost_program(const struct waiting *w, int proc_fd)

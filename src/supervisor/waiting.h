@@ -17,9 +17,10 @@ struct waiting_process {
     bool stops_children; /* it stays set, since a program can ignore the signal once it has got it */
     bool listens;
     bool is_filter;
-    bool is_found;   /* by the last survey */
-    bool has_waited; /* before the last survey */
-    bool waits;      /* since then */
+    bool handles_term; /* it is a job's filter, and would not die of TERM at once */
+    bool is_found;     /* by the last survey */
+    bool has_waited;   /* before the last survey */
+    bool waits;        /* since then */
 };
 
 /* Begin with zeros. The caller sets the first three fields. */
@@ -45,8 +46,14 @@ bool waiting_has_held(struct waiting *w, const struct tree_process *p);
 /* True if the process or one above it is a filter, by the last survey. */
 bool waiting_is_filter(struct waiting *w, const struct tree_process *p);
 
+/* True if the process or one above it is a job's filter that had a handler for TERM when a survey first found it. */
+bool waiting_handles_term(struct waiting *w, const struct tree_process *p);
+
 /* True if the process is a filter of a job now. */
 bool waiting_is_job_filter(int proc_fd, pid_t pid);
+
+/* True if /proc does not show what the process reads, as for one of another user, or a set-group-ID program. */
+bool waiting_input_is_hidden(int proc_fd, pid_t pid);
 
 /* These read only the processes of the last survey, and not all of /proc. True if a program that stops its own children has ended since,
  * and true if a process still lives that is no filter. */

@@ -3,7 +3,7 @@
  *
  *   {"start": "2026-12-24T03:00:01.130311Z", "nonce": "6b80427ea3c80000", "by": "a", "result": "failed", "status": 3}
  *
- * A forced run leaves these members as they are, and has the same ones in the member "forced".
+ * A run in a Pod also has the member "job". A forced run leaves these members as they are, and has the same ones in the member "forced".
  *
  * A stored note can have only "start" and "nonce". */
 #ifndef LEASEHOLD_WIRE_ONCE_EVERY_H
@@ -14,6 +14,8 @@
 #include "wire/dialect.h"
 
 #define ONCE_EVERY_NOTE "tick"
+
+enum { ONCE_EVERY_JOB_MAX = 63 }; /* the longest name that Kubernetes generates for a Pod */
 
 enum once_every_result {
     ONCE_EVERY_UNKNOWN = 0, /* the run is of a version that records no result */
@@ -31,6 +33,7 @@ struct once_every_run {
     enum once_every_result result;
     int status;                          /* with ONCE_EVERY_FAILED: the exit status, or 128 + the signal */
     char by[LEASEHOLD_IDENTITY_MAX + 1]; /* "": not known */
+    char job[ONCE_EVERY_JOB_MAX + 1];    /* equal for all Pods of one Kubernetes Job; "": the run is in no such Pod */
 };
 
 struct once_every_note {

@@ -1,12 +1,13 @@
 """`run --once-every`: the same cron line on several machines runs its job on one of them, once for each tick."""
 import datetime
 import json
+import os
 import signal
 import subprocess
 
 import pytest
 from e2e.cli_world import LEASEHOLD, LONG_FOR_CONFIGMAP, Workers
-from support.process import kill_at_one_blow, wait_for
+from support.process import alone, kill_at_one_blow, wait_for
 
 
 class OnceEvery(Workers):
@@ -37,9 +38,9 @@ class OnceEvery(Workers):
         self.assertTrue(says in said if says else not said, said)
         self.assertEqual(process.returncode, status, said)
 
-    def gated(self, identity: str, *flags: str) -> subprocess.Popen[str]:
+    def gated(self, identity: str, *flags: str, before: str = "") -> subprocess.Popen[str]:
         """A job that has begun, and succeeds when the file `gate` exists."""
-        process = self.machine(identity, *flags, job=f"until test -e {self.folder}/gate; do sleep 0.05; done")
+        process = self.machine(identity, *flags, job=f"{before} until test -e {self.folder}/gate; do sleep 0.05; done")
         wait_for(lambda: identity in self.runs(), "the job")
         return process
 
@@ -198,7 +199,7 @@ class OnceEvery(Workers):
         first = self.machine("a", job="sleep 1000")
         wait_for(self.runs, "the job")
         self.renewals(7)  # more than half of the next start's interval
-        self.ends(self.machine("b", every="6s"), 0, "by a still goes on")
+        self.ends(self.machine("b", every="6s"), 75, "by a still goes on")
         self.ends(self.machine("c", "--force"), 75, "by a still goes on")
         self.assertEqual(self.runs(), ["a"])
         first.send_signal(signal.SIGTERM)
@@ -238,8 +239,49 @@ class OnceEvery(Workers):
         self.ends(self.machine("c", "--rerun"), 0)
         self.assertEqual(self.runs(), ["a", "c"])
 
-    def succeeds_in_an_outage(self, *flags: str) -> subprocess.Popen[str]:
-        process = self.gated("a", *flags)
+    def test_a_job_that_gives_up_at_term_is_repeated(self) -> None:
+        first = self.machine("a", "--rerun", job=f"trap 'exit 0' TERM; touch {self.folder}/trap; sleep 600 & wait")
+        wait_for((self.folder / "trap").exists, "the trap")
+        second = self.standby("b", "--rerun")
+        first.terminate()
+        self.ends(first, 75, "has to ignore the stop signal")
+        self.assertEqual((second.wait(60), self.runs()), (0, ["a", "b"]))
+
+    def test_the_replacement_of_a_pod_waits_for_the_result(self) -> None:
+        self.environment["POD_NAME"] = "nightly-29000000-x7k2p"
+        deleted = self.gated("a")
+        self.environment["POD_NAME"] = "nightly-29000000-m4q9z"
+        replacement = self.standby("b")
+        self.environment["POD_NAME"] = "other-29000000-m4q9z"
+        self.ends(self.machine("c"), 0)
+        self.renewals(2)
+        deleted.terminate()
+        self.ends(replacement, 75, "by a was interrupted")
+
+    @pytest.mark.skipif(os.getuid() != 0 or not alone(), reason="needs root, and namespaces")
+    def test_a_host_name_shows_a_job_only_in_a_pod(self) -> None:
+        for variables, job in (({}, None), ({"KUBERNETES_SERVICE_HOST": "127.0.0.1"}, "web-")):
+            subprocess.run(["unshare", "--uts", "sh", "-c", 'echo web-node1 >/proc/sys/kernel/hostname; exec "$@"', "-", LEASEHOLD, "run", "nightly",
+                            *self.times, "--once-every=1h", "--force", "--", "true"], env=self.environment | variables, check=True)
+            note = json.loads(self.lease("nightly")["metadata"]["annotations"]["leasehold.dev/tick"])
+            self.assertEqual(note["forced"].get("job"), job)
+
+    def test_the_success_is_recorded_while_a_stray_process_lives(self) -> None:
+        process = self.machine("a", job="sleep 600 &")
+        wait_for(self.runs, "the job")
+        wait_for(lambda: self.last_run()[1] == "succeeded", "the result")
+        self.assertIsNone(process.poll())
+
+    @pytest.mark.timed
+    def test_a_job_whose_stray_process_an_outage_ends_is_not_repeated(self) -> None:
+        process = self.succeeds_in_an_outage("--rerun", before="sleep 600 &")
+        assert process.stdout
+        next(line for line in process.stdout if "stopping the job's background processes" in line)
+        self.request("DELETE", "/leasehold/faults")
+        self.assertEqual((process.wait(60), self.machine("b", "--rerun").wait(60), self.runs()), (0, 0, ["a"]))
+
+    def succeeds_in_an_outage(self, *flags: str, before: str = "") -> subprocess.Popen[str]:
+        process = self.gated("a", *flags, before=before)
         self.fault(action="refuse", code=503)
         (self.folder / "gate").touch()
         return process

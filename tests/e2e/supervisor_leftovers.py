@@ -6,7 +6,7 @@ import sys
 import time
 
 import pytest
-from e2e.puppet_world import DRAIN_TIMEOUT, MS, STOP_TIMEOUT, Puppet, S
+from e2e.puppet_world import DRAIN_TIMEOUT, MS, STOP_TIMEOUT, Puppet, S, needs_root
 from support.process import is_alive, tree_of
 
 # It saves after its first signal, and needs the file `go` for that. Its argument changes how it behaves.
@@ -52,13 +52,14 @@ AFTER_SIGNAL = "until [ -e got ]; do sleep 0.01; done"
 QUIT, WINCH = (f"stop-signal={int(number)}" for number in (signal.SIGQUIT, signal.SIGWINCH))
 WORK = ": >ready; until [ -e go ]; do sleep 0.01; done"
 SLOW = f"({WORK})"
+DAILY = "once", f"interval={86400 * S}"
 CUT = "stopping the job's background processes"
 
 
 @contextlib.contextmanager
-def script(text, *words, lease=None):
+def script(text, *words, lease=None, prefix=()):
     """A worker whose program is ready."""
-    with Puppet(*words, worker=("sh", "-c", f"echo $$ >cmd; {text}")) as run:
+    with Puppet(*words, worker=("sh", "-c", f"echo $$ >cmd; {text}"), prefix=prefix) as run:
         (run.folder / "program.py").write_text(PROGRAM)
         (run.folder / "trap.sh").write_text(f"trap 'echo cleaning up' TERM\n{RUN}\necho ended\n")
         (run.folder / "ignore.sh").write_text(f"trap '' TERM QUIT\n{RUN}\necho ended\n")
@@ -83,11 +84,15 @@ def assert_saves(run, wanted, outcome):
     assert signals(run) == [wanted] and "saved" in run.log(), f"the program must get {wanted} once, and save: {run.log()!r}"
 
 
-def assert_run_ends(run, outcome, status):
-    run.hears(outcome)
+def status_of_run(run):
     run.send("done")
     run.wait("the end of the run", lambda: run.process.poll() is not None)
-    assert run.process.returncode == status, f"status {run.process.returncode}: {run.log()}"
+    return run.process.returncode
+
+
+def assert_run_ends(run, outcome, status):
+    run.hears(outcome)
+    assert status_of_run(run) == status, f"status {run.process.returncode}: {run.log()}"
     assert run.log().count("a filter of the job was stopped") == (status == 75), f"only a cut is logged, once: {run.log()!r}"
 
 
@@ -397,8 +402,7 @@ def test_the_filter_of_a_job_finishes(status):
         run.settle()
         (run.folder / "go").touch()
         run.hears("ended")
-        run.send("done")
-        assert run.wait("the end of the run", lambda: run.process.poll() is not None) and run.process.returncode == status, run.log()
+        assert status_of_run(run) == status, run.log()
         assert run.log() == "saved\n", f"the filter was cut, or cron sends a mail: {run.log()!r}"
 
 
@@ -410,8 +414,7 @@ def test_the_cut_of_a_filter_is_logged_and_the_status_stays(status):
         run.settle()
         run.move_to(run.now + STOP_TIMEOUT)
         run.hears("ended")
-        run.send("done")
-        assert run.wait("the end of the run", lambda: run.process.poll() is not None) and run.process.returncode == status, run.log()
+        assert status_of_run(run) == status, run.log()
         assert run.log().count(f"{CUT} 25 s after its exit") == 1, f"the cut must be logged once: {run.log()!r}"
 
 
@@ -444,7 +447,7 @@ def test_the_time_to_finish(interval_s, job_s, wanted_s):
 @contextlib.contextmanager
 def finishing(text=f"{RUN} & {AFTER_READY}"):
     """A daily job that has just exited."""
-    with script(text, "once", f"interval={86400 * S}") as run:
+    with script(text, *DAILY) as run:
         run.hears("exited")
         yield run
 
@@ -491,14 +494,16 @@ def test_a_background_process_does_not_outlast_the_lease():
         run.hears("ended")
 
 
-@pytest.mark.parametrize(("steps", "status"), [
-    pytest.param("loss cut", 75, id="cut"),
-    pytest.param("kill", 75, id="killed"),
-    pytest.param("loss", 0, id="ends_by_itself"),
-    pytest.param("cut kill", 0, id="stray"),
+@pytest.mark.parametrize(("pipe", "steps", "status"), [
+    pytest.param(": |", "loss cut", 75, id="cut"),
+    pytest.param(": |", "kill", 75, id="killed"),
+    pytest.param(": |", "loss", 0, id="ends_by_itself"),
+    pytest.param(": |", "cut kill", 0, id="had_its_time"),
+    pytest.param("", "loss cut", 0, id="stray"),
+    pytest.param("", "kill", 0, id="killed_stray"),
 ])
-def test_a_cut_after_a_loss_changes_the_status(steps, status):
-    with finishing("(trap '' TERM; : >ready; until [ -e go ]; do sleep 0.01; done) & " + AFTER_READY) as run:
+def test_a_cut_after_a_loss_changes_the_status(pipe, steps, status):
+    with finishing(f"{pipe} (trap '' TERM; {WORK}) & {AFTER_READY}") as run:
         for step in steps.split():
             if step != "cut":
                 run.send(step, run.now + 4 * S)
@@ -508,9 +513,46 @@ def test_a_cut_after_a_loss_changes_the_status(steps, status):
             run.settle()
         (run.folder / "go").touch()
         run.hears("ended")
-        run.send("done")
-        run.wait("the end of the run", lambda: run.process.poll() is not None)
-        assert run.process.returncode == status, f"status {run.process.returncode}: {run.log()}"
+        assert status_of_run(run) == status, f"status {run.process.returncode}: {run.log()}"
+
+
+@needs_root
+def test_a_process_that_hides_its_input_may_be_a_filter():
+    """As in a container, root lacks the capability to look into processes of other users."""
+    job = f": | setpriv --reuid=43210 sh -c '{WORK}' & {AFTER_READY}"
+    with script(job, *DAILY, prefix=("setpriv", "--bounding-set=-sys_ptrace")) as run:
+        run.hears("exited")
+        run.send("kill")
+        run.hears("ended")
+        assert status_of_run(run) == 75, run.log()
+
+
+def test_the_success_is_reported_when_only_stray_processes_are_left():
+    with finishing(f"sleep 600 & : | {SLOW} & {AFTER_READY}") as run:
+        run.move_to(run.now + 60 * S)
+        run.settle()
+        assert "filters-ended" not in run.heard(), "the filter still works"
+        (run.folder / "go").touch()
+        run.hears("filters-ended")
+        run.settle()
+        assert "filters-ended" not in run.heard(), "it is reported once"
+
+
+def test_a_process_has_a_second_to_become_a_filter():
+    with finishing() as run:
+        run.move_to(run.now + S - 1)
+        run.settle()
+        assert "filters-ended" not in run.heard()
+        run.move_to(run.now + 1)
+        run.settle()
+        run.hears("filters-ended")
+
+
+def test_no_success_is_reported_for_a_job_that_has_failed():
+    with finishing(f"{RUN} & {AFTER_READY}; exit 3") as run:
+        run.move_to(run.now + 60 * S)
+        run.settle()
+        assert "filters-ended" not in run.heard()
 
 
 @pytest.mark.parametrize("stop", ["term", "handover"])
@@ -556,6 +598,22 @@ def test_a_filter_that_another_process_stops_is_cut(trap, number, is_asked, stat
         if is_asked:
             run.signal_run(signal.SIGTERM)
         os.kill(int((run.folder / "filter").read_text()), number)
+        assert_run_ends(run, "ended", status)
+
+
+@pytest.mark.parametrize(("delay", "is_shutdown", "status"), [
+    pytest.param(STOP_TIMEOUT - 1, False, 0, id="own"),
+    pytest.param(STOP_TIMEOUT, False, 75, id="too_late"),
+    pytest.param(0, True, 75, id="shutdown"),
+])
+def test_a_filter_that_cleans_up_after_the_term_of_its_job(delay, is_shutdown, status):
+    """It then raises the signal again, as `timeout` does."""
+    filter_ = f'sh -c "trap \': >got; {AFTER_GO}; trap - TERM; kill \\$\\$\' TERM; {IDLE}"'
+    with finishing(f": | {filter_} & {AFTER_READY}; kill $!; {AFTER_SIGNAL}") as run:
+        run.move_to(run.now + delay)
+        if is_shutdown:
+            os.kill(run.family["keeper"], signal.SIGTERM)
+        (run.folder / "go").touch()
         assert_run_ends(run, "ended", status)
 
 
@@ -651,3 +709,51 @@ def test_a_job_that_was_stopped_has_no_time_to_finish():
         run.send("handover")
         await_end_of_cmd(run)
         assert_saves(run, "TERM", "stopped")
+
+
+# ---- a job that exits with 0 after its stop signal ----
+
+GIVES_UP = f"trap 'exit 0' TERM; {IDLE}"
+
+
+@pytest.mark.parametrize(("text", "words", "status"), [
+    pytest.param(GIVES_UP, DAILY, 75, id="gives_up"),
+    pytest.param(f"trap : TERM; {WORK}", DAILY, 75, id="catches"),
+    pytest.param(f"trap '' TERM; {WORK}", DAILY, 0, id="ignores"),
+    pytest.param(f"trap '' TERM; {WORK}", (*DAILY, "signal-group"), 0, id="group_ignores"),
+    pytest.param(f"trap '' TERM; {RUN}; :", (*DAILY, "signal-group"), 75, id="member_catches"),
+    pytest.param(GIVES_UP, ("once",), 0, id="daemon"),
+])
+def test_only_a_job_that_ignores_its_stop_signal_succeeds(text, words, status):
+    with script(text, *words) as run:
+        run.signal_run(signal.SIGTERM)
+        (run.folder / "go").touch()
+        run.hears("stopped")
+        assert status_of_run(run) == status, run.log()
+
+
+@pytest.mark.parametrize(("number", "status"), [pytest.param(signal.SIGQUIT, 75, id="stop_signal"), pytest.param(signal.SIGUSR1, 0, id="other")])
+def test_a_job_that_exits_at_a_forwarded_signal(number, status):
+    with script(f"trap 'exit 0' QUIT USR1; {IDLE}", *DAILY, QUIT) as run:
+        run.process.send_signal(number)
+        run.hears("ended")
+        assert status_of_run(run) == status, run.log()
+
+
+def test_a_job_that_gives_up_at_a_shutdown_before_the_reaper_acts():
+    with script(GIVES_UP, *DAILY) as run:
+        for pid in (run.family["keeper"], int((run.folder / "cmd").read_text())):
+            os.kill(pid, signal.SIGTERM)
+        run.hears("ended")
+        assert status_of_run(run) == 75, run.log()
+
+
+def test_a_job_that_is_asked_to_exit_before_it_begins_has_not_succeeded():
+    """TERM comes in the first cleanup."""
+    with Puppet(*DAILY, "cleans-as-leader", f"cleanup={WORK}") as run:
+        run.send("start", run.now + 3600 * S, term=1)
+        run.wait("the cleanup", (run.folder / "ready").exists)
+        run.signal_run(signal.SIGTERM)
+        (run.folder / "go").touch()
+        run.hears("cleaned")
+        assert status_of_run(run) == 75, run.log()

@@ -6,7 +6,7 @@
  * The elector passes each packet "KIND TERM KILL_AT STOP_AT LATEST_START" on to the keeper, and each answer back.
  *
  * Options of the supervisor: warm, pause, once, signal-group, cgroup, stop-signal=N, run-as=USER, cleanup=SCRIPT, hook=SCRIPT,
- *   start-limit=NS, interval=NS, stop-timeout=NS, outage-timeout=NS, in-container
+ *   start-limit=NS, interval=NS, stop-timeout=NS, outage-timeout=NS, in-container, cleans-as-leader
  * Defences that are taken away: no-timer, no-watchdog, no-death-signal, no-tether, no-child-kill, no-group-kill, no-lists, no-scan,
  *   no-release-timeout
  * Faults:
@@ -264,6 +264,7 @@ static const char *const kinds[SUPERVISOR_MESSAGE_KINDS] = {
     [SUPERVISOR_TURN_READ] = "turn-read",
     [SUPERVISOR_SIGNAL_WITHHELD] = "withheld",
     [SUPERVISOR_HAS_STARTED] = "has-started",
+    [SUPERVISOR_FILTERS_ENDED] = "filters-ended",
 };
 
 /* For WORK_STOPPED, the elector reports the outcome instead of the kind. */
@@ -338,6 +339,7 @@ static struct supervisor_options options_for(char **command, const char *path)
     options.warm = word("warm");
     options.pause = word("pause");
     options.once = word("once");
+    options.cleans_as_leader = word("cleans-as-leader");
     options.in_container = word("in-container");
     options.group = word("signal-group");
     options.use_cgroup = word("cgroup");

@@ -107,7 +107,7 @@ def cron_job_is_replaced(place: Place) -> None:
 
     cron_job.make_due(minutes_ago=1)
     wait_for((cron_job.folder / "stopping").exists, "TERM for the old job", PATIENCE_S, 0.2)
-    cron_job.await_job("Complete")
+    cron_job.await_job("Failed")
     (new,) = place.names() - set(cron_job.runs())
     log = place.kubectl("logs", new)
     ensure("still goes on" in log, log)
@@ -122,8 +122,10 @@ def cron_job_is_replaced(place: Place) -> None:
 class Retried(CronJob):
     """A daily job that has begun. Kubernetes retries its Pod once."""
 
-    def __init__(self, place: Place, script: str) -> None:
+    def __init__(self, place: Place, script: str, hook: str = "") -> None:
         super().__init__(place, script, DAY_S)
+        if hook:
+            self.container["lifecycle"] = {"preStop": {"exec": {"command": ["sh", "-c", hook]}}}
         self.object["spec"]["jobTemplate"]["spec"]["backoffLimit"] = 1
         self.stop_slowly()
         self.start()
@@ -142,6 +144,21 @@ class Retried(CronJob):
         ensure(ended["exitCode"] == status, f"the retry has ended so: {ended}")
         self.await_job("Failed")
 
+    def fails_after_deletion(self) -> None:
+        """The deleted Pod renews its lease beside the retry, until the file `gate` exists."""
+        self.place.kubectl("delete", "pod", self.first, "--wait=false")
+        self.await_retry("running", "terminated")
+
+        renewals: set[str] = set()
+
+        def has_renewed() -> bool:
+            renewals.add(self.place.lease()["spec"]["renewTime"])
+            return len(renewals) > 3
+        wait_for(has_renewed, "renewals", PATIENCE_S, 0.5)
+
+        (self.folder / "gate").touch()
+        self.fails_with(INTERRUPTED)
+
 
 def cron_job_retry_after_a_failure(place: Place) -> None:
     Retried(place, "exit 3").fails_with(3)
@@ -155,20 +172,13 @@ def cron_job_retry_after_a_kill(place: Place) -> None:
 
 def cron_job_retry_after_an_eviction(place: Place) -> None:
     """The retry begins while the evicted Pod still renews its lease."""
-    cron_job = Retried(place, SLOW_TO_STOP)
-    place.kubectl("delete", "pod", cron_job.first, "--wait=false")
-    cron_job.await_retry("running", "terminated")
-
-    renewals: set[str] = set()
-
-    def has_renewed() -> bool:
-        renewals.add(place.lease()["spec"]["renewTime"])
-        return len(renewals) > 3
-    wait_for(has_renewed, "renewals", PATIENCE_S, 0.5)
-
-    (cron_job.folder / "gate").touch()
-    cron_job.fails_with(INTERRUPTED)
+    Retried(place, SLOW_TO_STOP).fails_after_deletion()
 
 
-TESTS = (cron_job_retry_after_a_kill, cron_job_retry_after_an_eviction, cron_job_retry_after_a_failure, cron_job_is_replaced, cron_job_fails,
-         cron_job_is_interrupted)
+def cron_job_retry_during_a_hook(place: Place) -> None:
+    """The retry begins before the deleted Pod gets TERM."""
+    Retried(place, "exec sleep 1000", hook="until test -e /opt/gate; do sleep 0.2; done").fails_after_deletion()
+
+
+TESTS = (cron_job_retry_after_a_kill, cron_job_retry_during_a_hook, cron_job_retry_after_an_eviction, cron_job_retry_after_a_failure,
+         cron_job_is_replaced, cron_job_fails, cron_job_is_interrupted)

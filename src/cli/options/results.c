@@ -33,7 +33,7 @@ const struct result results_statuses[] = {
     { "that of CMD", "run", "CMD has ended by itself, or after Leasehold got TERM or INT" },
     { "that of CMD", "run", "--once-every has skipped CMD, which has failed in another start of this run" },
     { "that of CMD", "dev wait-turn", "CMD has ended" },
-    { "0", "run", "Leasehold was stopped while CMD did not run, or --once-every has skipped CMD because of a run that has not failed" },
+    { "0", "run", "a standby was stopped, or --once-every has skipped CMD because another start of this run has not failed" },
     { "0", "candidate sidecar watch", "the command was stopped by TERM or INT" },
     { "0", "dev", "without CMD: the server was stopped by TERM or INT" },
     { "0", "status", "GROUP has a leader; without GROUP: the locks were listed" },
@@ -59,8 +59,8 @@ const struct result results_statuses[] = {
     { "5", "release", "not released: the candidate or its work still runs, or another candidate holds the lock" },
     { "6", "release", "not released: a process of the candidate may still run, or another client has changed the record" },
     { "75", "run",
-      "with --once: leadership was lost; with --once-every: the job was interrupted or could not start in time, or --force was given while "
-      "another run had not ended" },
+      "with --once: leadership was lost; with --once-every: the job was interrupted or could not start in time, or another run had not "
+      "ended" },
     { "125", "run dev", "Leasehold itself has failed; stderr has the reason" },
     { "126", "run dev wait-turn", "CMD is not executable" },
     { "127", "run dev wait-turn", "CMD was not found" },

@@ -15,7 +15,7 @@ const struct setting run_flags[FLAGS + 1] = {
                      .traits = SETTING_HAS_NO_KEY },
     [FLAG_SKIPPED_STATUS] = { "skipped-status", 0, "N",
                               .help = "with --once-every: exit with this status if CMD is skipped because of another run "
-                                      "[0, or the status of a run that has failed]" },
+                                      "[0, the status of a run that has failed, or 75]" },
     [FLAG_EVENTS] = { "events", 0, "FILE|fd:N", .help = "append events to this file or descriptor, in the format of --output" },
     [FLAG_STOP_SIGNAL] = { "stop-signal", 0, "SIGNAL", .help = "signal that asks CMD to stop [TERM]" },
     [FLAG_GROUP] = { "signal-group", 0, NULL, .help = "send signals to CMD's whole process group, not to CMD alone" },

@@ -11,8 +11,8 @@ struct job {
     bool has_led, runs;
 };
 
-/* Returns the job of a run that starts now. `now_ns` is CLOCK_BOOTTIME, here and below. */
-struct job job_begin(const struct run_config *c, int64_t now_ns, int64_t wall_us);
+/* Returns the job of a run that starts now. `pod` is the name of its Pod, or "". `now_ns` is CLOCK_BOOTTIME, here and below. */
+struct job job_begin(const struct run_config *c, const char *pod, int64_t now_ns, int64_t wall_us);
 
 /* Call this when the candidate begins to lead. */
 void job_leads(struct job *j);

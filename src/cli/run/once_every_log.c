@@ -104,7 +104,8 @@ void job_log_end(const struct job *j, bool is_verbose)
         if (t->own.result == ONCE_EVERY_RUNNING)
             cli_log("run", "the run was interrupted before the job had begun");
         else if (t->own.result == ONCE_EVERY_INTERRUPTED && t->own.status == 0)
-            cli_log("run", "the job counts as interrupted despite its status 0: leasehold had to stop it, or its background processes");
+            cli_log("run", "the job counts as interrupted despite its status 0: leasehold had to stop it or its filter; a job that must "
+                           "finish in a planned stop has to ignore the stop signal");
         else if (once_every_is_complete(t->own.result) && !t->recorded)
             cli_log("run", "the job has %s, but this could not be recorded in the lock; a start with --rerun may repeat it",
                     once_every_result_name(t->own.result));

@@ -26,6 +26,7 @@
 #include "cli/output/log.h"
 #include "io/local_lock.h"
 #include "kube/config.h"
+#include "settings/identity.h"
 #include "settings/meaning.h"
 #include "settings/stop_time.h"
 #include "supervisor/supervisor.h"
@@ -265,6 +266,15 @@ static int64_t pod_created_us(void)
     return (link.st_mtim.tv_sec * NS_PER_S + link.st_mtim.tv_nsec) / NS_PER_US;
 }
 
+/* Returns "" outside a Pod, where the names of machines can look like those of one Job's Pods. */
+static const char *pod_name(char ret[LEASEHOLD_IDENTITY_MAX + 1])
+{
+    char message[MESSAGE_MAX];
+    const char *name = getenv("POD_NAME");
+    bool is_in_pod = (name && name[0]) || getenv("KUBERNETES_SERVICE_HOST");
+    return is_in_pod && identity_find(NULL, false, 0, ret, message, sizeof message) == 0 ? ret : "";
+}
+
 static bool is_root_read_only(void)
 {
     struct statvfs root;
@@ -293,11 +303,11 @@ static int run(struct run *r)
 {
     const struct run_config *c = &r->config;
     struct supervisor_options s = c->supervisor;
-    char path[PATH_MAX];
+    char path[PATH_MAX], pod[LEASEHOLD_IDENTITY_MAX + 1];
 
     job_log_outlive(c);
     r->config.rollout.created_us = pod_created_us();
-    r->job = job_begin(c, now_ns(), now_wall_us());
+    r->job = job_begin(c, pod_name(pod), now_ns(), now_wall_us());
     if (!open_files(r))
         return EXIT_USAGE;
     int code = find_programs(c, &s, path);

@@ -1,6 +1,7 @@
 #include "service/features/once_every_rule.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/time.h"
 
@@ -89,7 +90,11 @@ void once_every_see(struct once_every *t, const struct once_every_note *note, co
     /* The Pod of an evicted job still renews the lock while Kubernetes starts the retry. */
     struct once_every_run present = with_present_result(last, record);
     bool runs_this_tick = is_of_this_tick(t, &present) && present.result == ONCE_EVERY_RUNNING;
-    bool is_in_doubt = runs_this_tick && (!is_alive || is_stopping);
+    t->shares_job = runs_this_tick && present.job[0] && strcmp(present.job, t->own.job) == 0;
+    bool needs_result = is_stopping || t->shares_job;
+    t->is_covered = runs_this_tick && !needs_result && (is_alive || t->is_covered);
+
+    bool is_in_doubt = runs_this_tick && (!is_alive || needs_result);
     if (is_in_doubt) {
         t->watches = !t->reruns;
         t->reason = present;
@@ -110,8 +115,10 @@ void once_every_expire(struct once_every *t)
 
 void once_every_wake(struct once_every *t, int64_t acquired_by_ns)
 {
-    /* Each start has to wait for the whole lease of a dead holder. If all gave up sooner, the job would never run again. */
-    bool waits_for_lease = !t->is_late && acquired_by_ns > t->wake_ns;
+    /* Each start has to wait for the whole lease of a dead holder. If all gave up sooner, the job would never run again. A Pod of the same
+     * Job waits as long as the lease is renewed, since its failure could make Kubernetes delete the Pod that works. */
+    bool may_wait = !t->is_late || t->shares_job;
+    bool waits_for_lease = may_wait && acquired_by_ns > t->wake_ns;
     t->is_late = true;
     t->wake_ns = waits_for_lease ? acquired_by_ns : INT64_MAX;
     if (!waits_for_lease && t->end == ONCE_EVERY_OPEN)

@@ -7,7 +7,8 @@
  *
  * A start that is skipped reports how the run of its tick has ended, since it may be the retry of that run. A run that was killed is still
  * noted as running, and so is one that is being stopped. So a start beside a running job *watches* it: it never campaigns, and waits for a
- * renewal by a leader that is not stopping, for a result, or for the end of the lease.
+ * renewal by a leader that is not stopping, for a result, or for the end of the lease. In a Pod of the same Kubernetes Job, a
+ * renewal is not enough: Kubernetes replaces a deleted Pod before that Pod gets TERM, and the first success completes the Job.
  *
  * Here: all decisions of one start, without I/O or clocks. Not here: the service (once_every.c), and the job (cli/run/once_every.h). */
 #ifndef LEASEHOLD_SERVICE_FEATURES_ONCE_EVERY_RULE_H
@@ -45,6 +46,8 @@ struct once_every {
     struct once_every_run replaced; /* with `acquired`: the run before ours */
     bool acquired, recorded;        /* the lock has shown our run; and its end */
     bool watches;                   /* it will not run the job, but does not know yet what to report */
+    bool shares_job;                /* the run of this tick goes on in another Pod of this start's Job */
+    bool is_covered;                /* only --rerun keeps this start from being skipped beside a run that goes on */
     bool is_late;                   /* half the interval is over */
     int64_t renew_us;               /* of the holder, when we last saw the lock held; 0: not yet */
     struct once_every_note note;    /* what our writes contain */

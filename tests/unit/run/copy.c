@@ -206,7 +206,7 @@ void copy_launch(struct copy *c)
     leasehold_options_set(config->options, "local-lock", ""); /* the stage has no files */
     leasehold_testing_share(config->options, c->stage->server);
     leasehold_options_set_log(config->options, on_log, c);
-    struct job job = job_begin(config, now.boot_ns, (now.wall_ns + c->wall_offset_ns) / NS_PER_US);
+    struct job job = job_begin(config, c->pod_name ? c->pod_name : "", now.boot_ns, (now.wall_ns + c->wall_offset_ns) / NS_PER_US);
     stage_expect(c->stage, elector_open(&c->elector, config, &job, now.boot_ns, message), message, __LINE__);
     network_connect(c);
     stage_expect(c->stage, elector_open_elections(&c->elector, message), message, __LINE__);

@@ -129,7 +129,7 @@ static void fork_cmd(struct fake_keeper *k, const struct supervisor_message *m)
     k->wait_status = 0;
     k->executed = k->lost = k->has_result = k->has_reported_refusal = k->cleans = false;
     k->had_turn = k->was_frozen = k->is_survivor = k->has_reported_exit = false;
-    k->has_announced = k->has_read_turn = k->is_cut_off = false;
+    k->has_announced = k->has_read_turn = k->is_cut_off = k->has_only_strays = false;
     k->process = (struct fake_process){
         .exists = true, .is_alive = true, .exec_ns = after_ms(k, k->program->exec_ms), .exit_ns = INT64_MAX, .end_ns = INT64_MAX
     };
@@ -173,6 +173,10 @@ static void signal_cmd(struct fake_keeper *k)
 {
     k->signals++;
     check_reach(k);
+    if (k->program->ignores_stop_signal && k->process.is_executed)
+        return;
+
+    k->is_cut_off = k->is_cut_off || k->options->interval_ns != 0;
     plan_end(k, after_ms(k, k->process.is_executed ? k->program->stop_ms : 0), k->program->descendants_ms, SIGTERM);
 }
 
@@ -253,7 +257,7 @@ static unsigned step(struct fake_keeper *k, enum keeper_event event)
     k->outcome = keeper_states_outcome(k->outcome, cell.outcome);
     k->ending = keeper_ending(k->ending, cell.ending);
 
-    if ((cell.orders & (KEEPER_SIGNAL_CMD | KEEPER_SWEEP)) && k->options->once && !k->cleans)
+    if ((cell.orders & (KEEPER_SIGNAL_CMD | KEEPER_SWEEP)) && k->options->once && !k->cleans && !k->has_only_strays)
         k->is_cut_off = k->is_cut_off || k->lost || k->process.is_frozen;
     follow_hook(k);
     if (cell.orders & KEEPER_SIGNAL_CMD)
@@ -505,6 +509,17 @@ static void reap(struct fake_keeper *k)
     }
 }
 
+static void follow_strays(struct fake_keeper *k)
+{
+    bool has_succeeded = k->options->interval_ns != 0 && k->wait_status == 0 && !k->is_cut_off;
+    bool is_finishing = k->state == KEEPER_DRAINING && k->stop.job_finishes;
+    if (!has_succeeded || !is_finishing || !k->program->leaves_strays || k->has_only_strays)
+        return;
+
+    k->has_only_strays = true;
+    send(k, SUPERVISOR_FILTERS_ENDED, k->term, 0);
+}
+
 void fake_keeper_turn(struct fake_keeper *k)
 {
     struct supervisor_message m;
@@ -518,6 +533,7 @@ void fake_keeper_turn(struct fake_keeper *k)
     follow_warm_program(k);
     if (k->process.exists)
         reap(k);
+    follow_strays(k);
 }
 
 /* ---- the whole ---- */
@@ -569,12 +585,12 @@ int fake_keeper_exit_code(const struct fake_keeper *k)
     case KEEPER_ENDING_CMD:
         if (k->has_result && k->is_cut_off && k->wait_status == 0)
             return SUPERVISOR_EXIT_LOST;
-        return k->has_result ? supervisor_exit_code(k->wait_status) : SUPERVISOR_EXIT_STANDBY;
+        return k->has_result ? supervisor_exit_code(k->wait_status) : supervisor_exit_code_without_work(k->options);
     case KEEPER_ENDING_ONCE:
         return SUPERVISOR_EXIT_LOST;
     case KEEPER_ENDING_ELECTOR:
         return k->elector_status;
     default:
-        return k->options->once && k->elector_done ? k->elector_status : SUPERVISOR_EXIT_STANDBY;
+        return k->options->once && k->elector_done ? k->elector_status : supervisor_exit_code_without_work(k->options);
     }
 }

@@ -21,6 +21,8 @@ struct program {
     bool is_never_ready, fails_readiness, fails_liveness, fails_check;
     bool is_silent;    /* with --warm: it does not announce that it is prepared */
     bool ignores_turn; /* with --warm: it does not read its turn */
+    bool ignores_stop_signal;
+    bool leaves_strays; /* its descendants are no filters */
     bool cannot_freeze;
     bool is_out_of_reach; /* signals have no effect as long as this is set */
 };
@@ -60,8 +62,8 @@ struct fake_keeper {
     bool had_turn;   /* this CMD is the leader's, and not one that prepares itself */
     bool was_frozen; /* it has ended in a pause, so that its lease may be over */
     bool has_announced, has_read_turn;
-    bool is_survivor, has_reported_exit;
-    bool is_cut_off;       /* as in struct keeper_term. All descendants of a job count as its background processes */
+    bool is_survivor, has_reported_exit, has_only_strays;
+    bool is_cut_off;       /* as in struct keeper_term */
     int64_t kill_timer_ns; /* when the kernel kills the keeper; INT64_MAX: never */
 
     enum keeper_state state;

@@ -37,6 +37,7 @@ struct copy {
     struct program program;
     uint64_t machine;             /* its boot ID, for --outlive; read at the start */
     uint64_t pod;                 /* its Pod's uid, which gives it the default of --outlive; read at the start */
+    const char *pod_name;         /* for a job; NULL: it runs in no Pod; read at the start */
     int64_t wall_offset_ns;       /* its wall clock is ahead of the server's by this */
     bool is_cut_from_server;      /* requests and watches get no answer */
     bool is_cut_from_peers;       /* datagrams are lost */

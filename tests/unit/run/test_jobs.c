@@ -167,21 +167,50 @@ static void a_retry_that_is_evicted_while_it_watches_is_no_success(void **state)
     pass(S);
     EXPECT(b_has_skipped(INTERRUPTED));
 
-    start(b, JOB " --force --skipped-status 9"); /* it only waits for the lock */
-    copy_terminate(b);
-    pass(S);
-    EXPECT(b_has_skipped(0));
+    static const char *const waiting_for_the_lock[] = { JOB " --force", JOB " --rerun", "g --once-every 2s" };
+    for (size_t i = 0; i < sizeof waiting_for_the_lock / sizeof *waiting_for_the_lock; i++) {
+        start(b, waiting_for_the_lock[i]);
+        copy_terminate(b);
+        pass(S);
+        EXPECT(b_has_skipped(INTERRUPTED));
+    }
 }
 
-/* It is a standby, and a standby exits with 0 at TERM. */
+/* Without --rerun, it would have exited with 0 by now. */
 static void a_start_that_waits_to_rerun_exits_with_0_at_term(void **state)
 {
     (void)state;
     begin_job(JOB " --rerun", (struct program){ .exits = false });
     start(b, JOB " --rerun");
+    pass(2 * RENEWAL_MS);
     copy_terminate(b);
     pass(S);
     EXPECT(b_has_skipped(0));
+}
+
+static void skips_as_busy(const char *holder)
+{
+    begin_job(holder, (struct program){ .exits = false });
+    pass(60 * S);
+
+    start(b, "g --once-every 1m");
+    pass(2 * RENEWAL_MS);
+    EXPECT(b_has_skipped(INTERRUPTED) && b->elector.job.tick.end == ONCE_EVERY_BUSY);
+    start(b, "g --once-every 1m --skipped-status 0");
+    pass(2 * RENEWAL_MS);
+    EXPECT(b_has_skipped(0));
+}
+
+static void a_start_that_an_earlier_run_keeps_from_running_fails(void **state)
+{
+    (void)state;
+    skips_as_busy("g --once-every 1m");
+}
+
+static void a_start_that_a_daemon_keeps_from_running_fails(void **state)
+{
+    (void)state;
+    skips_as_busy("g");
 }
 
 /* An operator frees the lock. */
@@ -211,10 +240,30 @@ static void the_retry_of_an_evicted_job_waits_for_its_result(void **state)
     EXPECT(b_has_skipped(INTERRUPTED) && b->elector.job.tick.reason.result == ONCE_EVERY_INTERRUPTED);
 }
 
-static void an_evicted_job_that_finishes_its_work_has_succeeded(void **state)
+static void an_evicted_job_that_heeds_the_signal_is_repeated_despite_status_0(void **state)
 {
     (void)state;
-    begin_job(JOB, (struct program){ .exits = true, .work_ms = 15 * S, .stop_ms = 20 * S });
+    begin_job(JOB " --rerun", (struct program){ .exits = true, .work_ms = 5 * S, .stop_ms = 20 * S });
+    start(b, JOB " --rerun");
+    copy_terminate(a);
+    pass(6 * S);
+    EXPECT(a->keeper.wait_status == 0 && has_exited(a, INTERRUPTED) && b->keeper.starts == 1);
+}
+
+static void a_job_that_ignores_the_signal_of_a_handover_has_succeeded(void **state)
+{
+    (void)state;
+    begin_job(JOB, (struct program){ .exits = true, .work_ms = 15 * S, .ignores_stop_signal = true });
+    pass(2 * RENEWAL_MS);
+    stage_request_handover(&stage, "g", "b");
+    pass(15 * S);
+    EXPECT(a->keeper.signals == 1 && has_exited(a, 0) && a->elector.job.tick.own.result == ONCE_EVERY_SUCCEEDED);
+}
+
+static void an_evicted_job_that_ignores_the_signal_has_succeeded(void **state)
+{
+    (void)state;
+    begin_job(JOB, (struct program){ .exits = true, .work_ms = 15 * S, .ignores_stop_signal = true });
     copy_terminate(a);
     start(b, JOB);
     pass(15 * S);
@@ -229,6 +278,102 @@ static void a_start_does_not_wait_for_ever_for_a_job_that_stops(void **state)
     start(b, "g --once-every 20s");
     pass(40 * S);
     EXPECT(b_has_skipped(INTERRUPTED));
+}
+
+/* ---- Pods of one Job ---- */
+
+#define LONG_NAME "a-cron-job-whose-name-has-as-many-letters-as-allowed-29000"
+
+static void the_name_of_a_pod_shows_its_job(void **state)
+{
+    (void)state;
+    static const char *const cases[][2] = {
+        { "", "" },
+        { "report-29000000-x7k2p", "report-29000000-" },
+        { "migrate-x7k2p", "migrate-" },
+        { "-x7k2p", "-" },
+        { "indexed-3", "indexed-3" },
+        { LONG_NAME "x7k2p", LONG_NAME },
+        { LONG_NAME "x7k2p1", "" },
+        { "r\xc3\xa9sum\xc3\xa9-x7k2p", "" },
+        /* A Deployment, whose Pods may run cron. */
+        { "web-5d9c7b8f6-x7k2p", "" },
+        { "web-5d9c7b8f64-x7k2p", "" },
+        { "migrate-5d9c7b8f-x7k2p", "migrate-5d9c7b8f-" },
+        { "migrate-5d9c7b8f645-x7k2p", "migrate-5d9c7b8f645-" },
+        { "migrate-a5d9c7b8f6-x7k2p", "migrate-a5d9c7b8f6-" },
+        { "5d9c7b8f6-x7k2p", "5d9c7b8f6-" },
+    };
+    static const struct run_config config = { .once_every.interval_us = 1 };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct job job = job_begin(&config, cases[i][0], 0, 0);
+        assert_string_equal(job.tick.own.job, cases[i][1]);
+    }
+}
+
+/* Kubernetes has replaced the Pod of `a`, which has not got TERM yet. */
+static void begin_in_one_job(const char *words, struct program program)
+{
+    a->pod_name = "report-29000000-x7k2p";
+    b->pod_name = "report-29000000-m4q9z";
+    begin_job(words, program);
+    start(b, words);
+    pass(10 * S);
+    EXPECT(b->runs);
+}
+
+static void a_pod_of_the_same_job_reports_the_interruption(void **state)
+{
+    (void)state;
+    begin_in_one_job(JOB, (struct program){ .exits = false });
+    copy_terminate(a);
+    pass(S);
+    EXPECT(b_has_skipped(INTERRUPTED));
+}
+
+static void a_pod_of_the_same_job_waits_for_a_long_job(void **state)
+{
+    (void)state;
+    begin_in_one_job("g --once-every 20s", (struct program){ .exits = true, .work_ms = 200 * S });
+    pass(180 * S);
+    EXPECT(b->runs);
+    pass(20 * S);
+    EXPECT(has_exited(a, 0) && b_was_silent());
+}
+
+static void a_pod_of_the_same_job_repeats_even_a_long_job(void **state)
+{
+    (void)state;
+    begin_in_one_job("g --once-every 20s --rerun", (struct program){ .exits = false });
+    pass(180 * S);
+    copy_terminate(a);
+    pass(2 * S);
+    EXPECT(b->keeper.starts == 1);
+}
+
+static void a_pod_of_the_same_job_is_no_success_at_term(void **state)
+{
+    (void)state;
+    begin_in_one_job(JOB " --rerun", (struct program){ .exits = false });
+    copy_terminate(b);
+    pass(S);
+    EXPECT(b_has_skipped(INTERRUPTED));
+}
+
+static void a_pod_of_the_same_job_does_not_wait_for_ever_in_an_outage(void **state)
+{
+    (void)state;
+    begin_in_one_job("g --once-every 20s", (struct program){ .exits = false });
+    b->is_cut_from_server = true;
+    pass(2 * LEASE_MS);
+    EXPECT(b_has_skipped(INTERRUPTED));
+}
+
+static void a_pod_of_another_job_does_not_wait(void **state)
+{
+    a->pod_name = "east-29000000-x7k2p";
+    b->pod_name = "west-29000000-m4q9z";
+    a_start_beside_a_running_job_is_silent(state);
 }
 
 /* ---- outages ---- */
@@ -276,6 +421,20 @@ static void a_job_whose_filter_ends_in_an_outage_has_succeeded(void **state)
     EXPECT(has_exited(a, 0) && b_was_silent());
 }
 
+/* The other machine reaches the server, and takes the lock as soon as the lease has expired. */
+static void a_job_whose_stray_process_an_outage_ends_has_succeeded(void **state)
+{
+    (void)state;
+    begin_job(JOB " --rerun", (struct program){ .exits = true, .work_ms = 2 * S, .descendants_ms = 600 * S, .leaves_strays = true });
+    pass(5 * S);
+    a->is_cut_from_server = true;
+    start(b, JOB " --rerun");
+    pass(LEASE_MS);
+    a->is_cut_from_server = false;
+    pass(LEASE_MS);
+    EXPECT(has_exited(a, 0) && b_was_silent());
+}
+
 #define STORY(name) cmocka_unit_test_setup_teardown(name, open_stage, close_stage)
 
 int main(void)
@@ -291,12 +450,24 @@ int main(void)
         STORY(a_start_that_waits_to_rerun_exits_with_0_at_term),
         STORY(a_start_that_watches_never_takes_a_free_lock),
         STORY(the_retry_of_an_evicted_job_waits_for_its_result),
-        STORY(an_evicted_job_that_finishes_its_work_has_succeeded),
+        STORY(a_start_that_an_earlier_run_keeps_from_running_fails),
+        STORY(a_start_that_a_daemon_keeps_from_running_fails),
+        STORY(an_evicted_job_that_heeds_the_signal_is_repeated_despite_status_0),
+        STORY(a_job_that_ignores_the_signal_of_a_handover_has_succeeded),
+        STORY(an_evicted_job_that_ignores_the_signal_has_succeeded),
         STORY(a_start_does_not_wait_for_ever_for_a_job_that_stops),
+        cmocka_unit_test(the_name_of_a_pod_shows_its_job),
+        STORY(a_pod_of_the_same_job_reports_the_interruption),
+        STORY(a_pod_of_the_same_job_waits_for_a_long_job),
+        STORY(a_pod_of_the_same_job_repeats_even_a_long_job),
+        STORY(a_pod_of_the_same_job_is_no_success_at_term),
+        STORY(a_pod_of_the_same_job_does_not_wait_for_ever_in_an_outage),
+        STORY(a_pod_of_another_job_does_not_wait),
         STORY(a_job_survives_an_outage_of_half_a_minute),
         STORY(a_job_that_an_outage_stops_has_not_succeeded),
         STORY(a_job_whose_filter_an_outage_cuts_has_not_succeeded),
         STORY(a_job_whose_filter_ends_in_an_outage_has_succeeded),
+        STORY(a_job_whose_stray_process_an_outage_ends_has_succeeded),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
