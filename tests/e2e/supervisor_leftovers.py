@@ -84,15 +84,15 @@ def assert_saves(run, wanted, outcome):
     assert signals(run) == [wanted] and "saved" in run.log(), f"the program must get {wanted} once, and save: {run.log()!r}"
 
 
-def status_of_run(run):
+def assert_exits(run, status):
     run.send("done")
     run.wait("the end of the run", lambda: run.process.poll() is not None)
-    return run.process.returncode
+    assert run.process.returncode == status, f"status {run.process.returncode}: {run.log()}"
 
 
 def assert_run_ends(run, outcome, status):
     run.hears(outcome)
-    assert status_of_run(run) == status, f"status {run.process.returncode}: {run.log()}"
+    assert_exits(run, status)
     assert run.log().count("a filter of the job was stopped") == (status == 75), f"only a cut is logged, once: {run.log()!r}"
 
 
@@ -402,7 +402,7 @@ def test_the_filter_of_a_job_finishes(status):
         run.settle()
         (run.folder / "go").touch()
         run.hears("ended")
-        assert status_of_run(run) == status, run.log()
+        assert_exits(run, status)
         assert run.log() == "saved\n", f"the filter was cut, or cron sends a mail: {run.log()!r}"
 
 
@@ -414,7 +414,7 @@ def test_the_cut_of_a_filter_is_logged_and_the_status_stays(status):
         run.settle()
         run.move_to(run.now + STOP_TIMEOUT)
         run.hears("ended")
-        assert status_of_run(run) == status, run.log()
+        assert_exits(run, status)
         assert run.log().count(f"{CUT} 25 s after its exit") == 1, f"the cut must be logged once: {run.log()!r}"
 
 
@@ -513,7 +513,7 @@ def test_a_cut_after_a_loss_changes_the_status(pipe, steps, status):
             run.settle()
         (run.folder / "go").touch()
         run.hears("ended")
-        assert status_of_run(run) == status, f"status {run.process.returncode}: {run.log()}"
+        assert_exits(run, status)
 
 
 @needs_root
@@ -524,7 +524,7 @@ def test_a_process_that_hides_its_input_may_be_a_filter():
         run.hears("exited")
         run.send("kill")
         run.hears("ended")
-        assert status_of_run(run) == 75, run.log()
+        assert_exits(run, 75)
 
 
 def test_the_success_is_reported_when_only_stray_processes_are_left():
@@ -729,7 +729,7 @@ def test_only_a_job_that_ignores_its_stop_signal_succeeds(text, words, status):
         run.signal_run(signal.SIGTERM)
         (run.folder / "go").touch()
         run.hears("stopped")
-        assert status_of_run(run) == status, run.log()
+        assert_exits(run, status)
 
 
 @pytest.mark.parametrize(("number", "status"), [pytest.param(signal.SIGQUIT, 75, id="stop_signal"), pytest.param(signal.SIGUSR1, 0, id="other")])
@@ -737,7 +737,7 @@ def test_a_job_that_exits_at_a_forwarded_signal(number, status):
     with script(f"trap 'exit 0' QUIT USR1; {IDLE}", *DAILY, QUIT) as run:
         run.process.send_signal(number)
         run.hears("ended")
-        assert status_of_run(run) == status, run.log()
+        assert_exits(run, status)
 
 
 def test_a_job_that_gives_up_at_a_shutdown_before_the_reaper_acts():
@@ -745,7 +745,7 @@ def test_a_job_that_gives_up_at_a_shutdown_before_the_reaper_acts():
         for pid in (run.family["keeper"], int((run.folder / "cmd").read_text())):
             os.kill(pid, signal.SIGTERM)
         run.hears("ended")
-        assert status_of_run(run) == 75, run.log()
+        assert_exits(run, 75)
 
 
 def test_a_job_that_is_asked_to_exit_before_it_begins_has_not_succeeded():
@@ -756,4 +756,4 @@ def test_a_job_that_is_asked_to_exit_before_it_begins_has_not_succeeded():
         run.signal_run(signal.SIGTERM)
         (run.folder / "go").touch()
         run.hears("cleaned")
-        assert status_of_run(run) == 75, run.log()
+        assert_exits(run, 75)
