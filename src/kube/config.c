@@ -70,7 +70,7 @@ static bool is_same_server(const char *a, const char *b)
 }
 
 /* Removes the kubeconfig's login, unless the doubtful server is the kubeconfig's own. Even the same authority may sign both servers. */
-static void withhold_login(const struct kube_config *c, struct kubeconfig *k, const struct kube_options *options)
+static void withhold_login(struct kubeconfig *k, const struct kube_options *options)
 {
     const struct kube_overrides *o = &options->overrides;
     if (!options->has_doubtful_server || (k->server && is_same_server(k->server, o->server)))
@@ -80,9 +80,8 @@ static void withhold_login(const struct kube_config *c, struct kubeconfig *k, co
     bool had_login = kube_forget_user(k) || has_certificate;
     if (had_login)
         log_decision(options, true,
-                     "the login of %s is not sent to the `server` of the settings file, which may be your application's: write "
-                     "leasehold.server with the URL of the API server, or without a value for that of the kubeconfig",
-                     c->source);
+                     "the kubeconfig's login is not sent to the `server` of the settings file, which may be your application's: write "
+                     "leasehold.server with the URL of the API server, or without a value for that of the kubeconfig");
 }
 
 /* Fills `c` from the fields in `k`, after applying the settings. c->source must be set. `cluster_file` and `user_file` are the files that
@@ -93,7 +92,7 @@ static int finish(struct kube_config *c, const char *cluster_file, const char *u
     const struct kube_overrides *o = &options->overrides;
     struct kube_origin cluster = { .file = cluster_file, .options = o, .message = message };
     struct kube_origin user = { .file = user_file, .options = o, .message = message };
-    withhold_login(c, k, options);
+    withhold_login(k, options);
     int error = kube_override(k, o) == 0 ? kube_set_cluster(c, &cluster, k) : kube_fail_memory(message);
     if (error != 0)
         return error;
