@@ -24,7 +24,7 @@ void keeper_job_on_stop_signal(struct keeper *k, int signal)
         return;
 
     bool is_ignored = listening_ignores(k->proc_fd, k->cmd.pid, signal);
-    if (!is_ignored || (k->options->group && leftovers_group_heeds(&k->leftovers, signal)))
+    if (!is_ignored || (k->options->group && leftovers_group_heeds(&k->leftovers)))
         k->term.is_cut_off = true;
 }
 

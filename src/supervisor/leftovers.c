@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include "base/proc.h"
-#include "supervisor/listening.h"
 
 /* WINCH has no effect without a handler. */
 static bool ignores(const struct leftovers *l, const struct tree_process *p)
@@ -49,20 +48,21 @@ void leftovers_note_group(struct leftovers *l)
 
 struct group_survey {
     const struct leftovers *leftovers;
-    int signal;
     bool heeds;
 };
 
+/* A process that has ended since the scan shows no signal as ignored. */
 static void survey_member(void *survey, const struct tree_process *p)
 {
     struct group_survey *s = survey;
-    if (p->alive && p->group == s->leftovers->group && !listening_ignores(s->leftovers->proc_fd, p->pid, s->signal))
+    const struct leftovers *l = s->leftovers;
+    if (p->group == l->group && !ignores(l, p) && !tree_has_ended(l->proc_fd, p->pid))
         s->heeds = true;
 }
 
-bool leftovers_group_heeds(const struct leftovers *l, int signal)
+bool leftovers_group_heeds(const struct leftovers *l)
 {
-    struct group_survey survey = { .leftovers = l, .signal = signal };
+    struct group_survey survey = { .leftovers = l };
     return tree_visit(l->proc_fd, getpid(), survey_member, &survey) < 0 || survey.heeds;
 }
 
