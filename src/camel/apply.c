@@ -197,7 +197,7 @@ static void note_server(struct reading *r, const struct entry *e, const struct k
 {
     const struct setting_value *server = &r->o->values[SETTING_SERVER];
     if (key->id == SETTING_SERVER && server->origin && strcmp(server->origin, e->origin) == 0)
-        r->has_plain_server = key->is_ambiguous && server->text[0];
+        r->has_plain_server = key->is_ambiguous && options_value(r->o, SETTING_SERVER)[0];
 }
 
 static int apply_entry(struct reading *r, const struct entry *e)
