@@ -155,10 +155,11 @@ static const char *choose_account(struct inject *j, json_t *objects, json_t *nam
         return account[0] ? account : "default";
 
     if (!j->was_wrapped)
-        inject_warn(j, INJECT_RISK,
-                    "the Pods get the new service account %s: if they log in as default, for example at Vault or a cloud, give the new "
-                    "account that login first. Or set serviceAccountName: default, but then all Pods of that account get Leasehold's Role",
-                    account);
+        inject_warn(
+            j, INJECT_RISK,
+            "the Pods get the new service account %s: if they log in as default, for example at Vault or a cloud, give the new "
+            "account that login first%s. Or set serviceAccountName: default, but then all Pods of that account get Leasehold's Role",
+            account, inject_token_advice(j));
 
     json_t *secrets = tree_get(inject_find_nearby(j, "ServiceAccount", account), "imagePullSecrets");
     json_object_set(add_object(j, objects, "v1", "ServiceAccount", name), "imagePullSecrets", secrets);

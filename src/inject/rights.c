@@ -7,6 +7,7 @@
 #include "inject/risks.h"
 #include "inject/running.h"
 
+#define AUTOMOUNT "automountServiceAccountToken"
 #define NO_ROOM_FOR_TOKEN "with most images no Pod starts, since the token belongs below the read-only volume at %s: "
 
 enum { TOKEN_LIFE_S = 3607 }; /* that of the automatic token; the server extends only tokens with this value */
@@ -68,12 +69,6 @@ static void report_default_account(struct inject *j, const char *role)
                  "all Pods with the service account default get the Role %s: give %s an account of its own "
                  "(docs/reference/inject.md#change-the-service-account); if you trust all these Pods",
                  role, j->name);
-}
-
-bool inject_replaces_default_account(const struct inject *j)
-{
-    json_t *pod = inject_pods_of(j->original).spec;
-    return inject_account_of(j)[0] && tree_is(pod, "serviceAccountName", "") && tree_is(pod, "serviceAccount", "");
 }
 
 static const char *choose_account(struct inject *j, const char *own_name)
@@ -142,14 +137,20 @@ static void check_room_for_token(struct inject *j, json_t *container)
     }
 }
 
+/* The account that we add serves only Leasehold, so the other containers get no token unless the input asks for one. The field is set on
+ * the Pod, since the Pods of an older template rely on the account's default. Returns true if it has changed the Pod. */
+static bool withhold_token(struct inject *j, const char *own_name)
+{
+    bool is_chosen = tree_get(j->pod, AUTOMOUNT) || tree_is_true(inject_find_nearby(j, "ServiceAccount", own_name), AUTOMOUNT);
+    if (!is_chosen)
+        tree_set(j->pod, AUTOMOUNT, json_false());
+    return !is_chosen;
+}
+
 static void provide_token(struct inject *j, const char *account_name)
 {
-    static const char automount[] = "automountServiceAccountToken";
-    if (json_is_false(tree_get(j->request->running.default_account, automount)) && !tree_get(j->pod, automount))
-        tree_set(j->pod, automount, json_false()); /* the new account would give the token to all containers */
-
     json_t *account = inject_find_nearby(j, "ServiceAccount", account_name);
-    json_t *choice = tree_get(tree_get(j->pod, automount) ? j->pod : account, automount);
+    json_t *choice = tree_get(tree_get(j->pod, AUTOMOUNT) ? j->pod : account, AUTOMOUNT);
     if (tree_find(tree_get(j->container, "volumeMounts"), "mountPath", TOKEN_FOLDER))
         return;
 
@@ -164,6 +165,14 @@ static void provide_token(struct inject *j, const char *account_name)
         check_room_for_token(j, other);
     TREE_EACH (other, tree_get(j->pod, "containers"))
         check_room_for_token(j, other);
+}
+
+const char *inject_token_advice(const struct inject *j)
+{
+    json_t *original = inject_pods_of(j->original).spec;
+    bool has_others = json_array_size(tree_get(original, "containers")) + json_array_size(tree_get(original, "initContainers")) > 1;
+    bool is_withheld = !tree_get(original, AUTOMOUNT) && tree_get(j->pod, AUTOMOUNT);
+    return has_others && is_withheld ? ", and set " AUTOMOUNT ": true if your other containers need its token" : "";
 }
 
 /* ---- the Role ---- */
@@ -272,7 +281,8 @@ void inject_grant_rights(struct inject *j, const struct inject_needs *needs)
     const char *account = choose_account(j, name);
     if (strcmp(account, "default") == 0)
         report_default_account(j, name);
-    if (!j->was_wrapped)
+    bool loses_token = strcmp(account, name) == 0 && withhold_token(j, name); /* also in a second pass */
+    if (!j->was_wrapped || loses_token)
         provide_token(j, account);
 
     j->role = own_object(j, RBAC "/v1", "Role", name);

@@ -63,7 +63,7 @@ def test_this_machine_does_not_count():
     ("--outlive 1h", ["--outlive=1h", "verbs: create"]),
     ("--outlive 0s", ["--outlive=0s"]),
     (f"--outlive 1h {KEY_FILE}", [KEY_FILE, "--outlive-address=:14040", "secretName: reports-outlive", "watch update ---"]),
-    ("-- other 1", ['-- other "1" env']),
+    ("-- other 1", ['-- other "1" volumeMounts']),
 ])
 def test_options_of_run(options, parts):
     output = inject(*options.split())
@@ -180,7 +180,7 @@ def commands(*words, **more):
 def test_outlive_needs_no_manual_step():
     done = call(IMAGE, "--replicas=3", "--outlive=1h")
     assert "kubectl create" not in done.stderr
-    assert "secret" not in done.stdout.lower()
+    assert "secret:" not in done.stdout.lower()
 
 
 def test_a_key_file_prints_the_commands_of_the_manual():

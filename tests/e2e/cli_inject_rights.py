@@ -1,8 +1,8 @@
 """What `inject` grants, and when `--live` changes a selector. tests/interop/own_patches.py and stay_wrapped.py have the real server."""
 import pytest
-from e2e.live_world import LABELS, SERVICE, WEB, command_of, of_kind, open_namespace, step, thing, workload
+from e2e.live_world import IMAGE, LABELS, SERVICE, WEB, check, command_of, of_kind, open_namespace, step, thing, workload
 
-GOAL = "--replicas=3"
+GOAL, WORKER = "--replicas=3", "--container=web"
 SELECTS_LEADER = {**LABELS, "leasehold.dev/leader": "true"}
 AUTOMOUNT = "automountServiceAccountToken"
 
@@ -29,14 +29,56 @@ def test_an_account_outside_of_the_input_decides_for_the_other_containers(here):
     assert "setup" in with_token(output, account_mounts=True)
 
 
-@pytest.mark.parametrize(("account", "pod", "has_token"), [({AUTOMOUNT: False}, {}, False), ({AUTOMOUNT: False}, {AUTOMOUNT: True}, True), ({}, {}, True)])
-def test_the_new_account_gives_no_token_that_the_default_account_withheld(here, account, pod, has_token):
+LEASEHOLD_ONLY, ALL = {"web", "leasehold-release"}, {"web", "leasehold-release", "leasehold-install", "setup", "logs"}
+
+
+def pod_in(objects):
+    return of_kind("Deployment", objects)["spec"]["template"]["spec"]
+
+
+def with_neighbours(**pod):
     web = workload(pod={**pod, "initContainers": [{"name": "setup", "image": "setup"}]})
+    pod_in([web])["containers"].append({"name": "logs", "image": "shipper"})
+    return web
+
+
+def test_the_token_of_a_new_account_reaches_only_the_worker_and_the_releaser(here):
+    web = with_neighbours()
     here.run(web)
-    here.server.add(thing("ServiceAccount", "default", **account))
-    containers = with_token(step(here, [web])[0], account_mounts=True)
-    assert {"web", "leasehold-release"} <= containers
-    assert ("setup" in containers) == has_token
+    for output in (here.offline([web], WORKER), here.offline([web], WORKER, GOAL), step(here, [web], WORKER)[0]):
+        assert with_token(output, account_mounts=True) == LEASEHOLD_ONLY
+        assert AUTOMOUNT not in of_kind("ServiceAccount", output), "the Pods of an older template would lose their token"
+
+
+@pytest.mark.parametrize("inputs", [[with_neighbours(**{AUTOMOUNT: True})], [with_neighbours(serviceAccountName="theirs")],
+                                    [thing("ServiceAccount", "web-leasehold", **{AUTOMOUNT: True}), with_neighbours()]])
+def test_all_containers_keep_a_token_that_the_input_asks_for(here, inputs):
+    output = here.offline(inputs, WORKER)
+    assert with_token(output, account_mounts=True) == ALL
+    assert here.offline(output) == output
+
+
+def test_a_container_keeps_the_token_that_it_mounts(here):
+    web = with_neighbours(volumes=[{"name": "own", "projected": {"sources": [{"serviceAccountToken": {"path": "token"}}]}}])
+    pod_in([web])["containers"][1]["volumeMounts"] = [{"name": "own", "mountPath": "/var/run/secrets/kubernetes.io/serviceaccount"}]
+    assert with_token(here.offline([web], WORKER), account_mounts=True) == {*LEASEHOLD_ONLY, "logs"}
+
+
+def test_a_second_pass_takes_the_token_from_the_other_containers(here):
+    older = here.offline([with_neighbours(**{AUTOMOUNT: True})], WORKER, GOAL)
+    del pod_in(older)[AUTOMOUNT]
+    output = here.offline(older)
+    assert with_token(output, account_mounts=True) == with_token(output, account_mounts=False) == LEASEHOLD_ONLY
+    assert here.offline(output) == output
+
+
+@pytest.mark.parametrize(("web", "is_named"), [(with_neighbours(), True), (with_neighbours(**{AUTOMOUNT: True}), False), (WEB, False)])
+def test_preflight_tells_other_containers_how_to_keep_their_permissions(here, web, is_named):
+    here.run(web)
+    here.server.add(thing("RoleBinding", "reader", roleRef={"name": "reader"}, subjects=[{"kind": "ServiceAccount", "name": "default"}]))
+    advice = f"set {AUTOMOUNT}: true if your other containers need its token"
+    assert (advice in check(here, [web], WORKER)) == is_named
+    assert (advice in here.call([web], "preflight", "app.yaml", IMAGE, WORKER).stderr) == is_named
 
 
 # ---- the Role of a StatefulSet ----

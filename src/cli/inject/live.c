@@ -44,8 +44,6 @@ static bool read_running(const struct cluster_client *c, struct step_facts *f)
         return fail(c, "Services", &answer);
 
     f->running.account = cluster_read_account(c, inject_account_of(f->input));
-    if (inject_replaces_default_account(f->input))
-        f->running.default_account = cluster_read_account(c, "default");
     return true;
 }
 
@@ -287,7 +285,6 @@ int live_print_step(const struct call *call, const struct scope *scope)
     json_decref(updated);
     json_decref(f.running.workload);
     json_decref(f.running.account);
-    json_decref(f.running.default_account);
     json_decref(f.running.pods);
     json_decref(f.running.services);
     return code;

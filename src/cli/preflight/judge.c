@@ -151,7 +151,7 @@ static void judge_account(struct doctor_report *r, const struct facts *f, const 
         return;
     }
     doctor_find(r, DOCTOR_WARN, "account", "the Pods get the service account %s, which lacks this of default: %s", name, losses);
-    doctor_advise(r, "give it what the Pods need first, or set serviceAccountName: default");
+    doctor_advise(r, "give it what the Pods need first%s, or set serviceAccountName: default", inject_token_advice(j));
 }
 
 /* ---- what webhooks add to the Pods ---- */
