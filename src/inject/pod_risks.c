@@ -17,7 +17,8 @@ struct version {
 
     json_t *volumes;             /* by name */
     json_t *data_volumes;        /* see inject_data_volumes() */
-    json_t *shared_volumes;      /* a set of those that other containers mount */
+    json_t *shared_volumes;      /* a set of those that a container beside the worker mounts */
+    json_t *prepared_volumes;    /* likewise for the init containers that end before the worker starts */
     json_t *found[INJECT_RISKS]; /* for each risk, the text for risks_report() by the name or path that has the risk */
 };
 
@@ -85,11 +86,18 @@ static bool has_image_of_worker(const struct version *v, json_t *container)
     return tree_is(container, "image", tree_text(v->worker, "image"));
 }
 
+static void note_mounts(json_t *volumes, json_t *container)
+{
+    TREE_EACH (mount, tree_get(container, "volumeMounts"))
+        json_object_set_new_nocheck(volumes, tree_text(mount, "name"), json_true());
+}
+
 /* With the worker's image, it is often a second part of the application, such as its scheduler. A server gets no requests in a standby. */
 static void check_other_container(struct version *v, json_t *other)
 {
     const char *name = tree_text(other, "name");
     bool writes = inject_writes_data(v->data_volumes, other);
+    note_mounts(v->shared_volumes, other);
     check_reach_of_hook(v, "container", name);
     if (writes || (has_image_of_worker(v, other) && !is_server(v, other)))
         add(v, RISK_OTHER_CONTAINERS, name,
@@ -113,6 +121,7 @@ static bool can_change_shared_data(const struct version *v, json_t *init)
 static void check_init_container(struct version *v, json_t *init)
 {
     const char *name = tree_text(init, "name");
+    note_mounts(v->prepared_volumes, init);
     if (v->starts_together && can_change_shared_data(v, init))
         add(v, RISK_INIT_CONTAINERS, name,
             json_sprintf("with standbys, init container %s runs in all Pods at once, and beside the worker: move it into the command if "
@@ -120,29 +129,19 @@ static void check_init_container(struct version *v, json_t *init)
                          name));
 }
 
-static void note_mounts(struct version *v, json_t *other)
-{
-    TREE_EACH (mount, tree_get(other, "volumeMounts"))
-        json_object_set_new_nocheck(v->shared_volumes, tree_text(mount, "name"), json_true());
-}
-
 static void check_containers(struct version *v)
 {
     TREE_EACH (init, tree_get(v->pod, "initContainers")) {
         if (tree_is(init, "name", INSTALLER) || tree_is(init, "name", SIDECAR))
             continue;
-        note_mounts(v, init);
         if (tree_is(init, "restartPolicy", "Always"))
             check_other_container(v, init);
         else
             check_init_container(v, init);
     }
-    TREE_EACH (other, tree_get(v->pod, "containers")) {
-        if (other == v->worker)
-            continue;
-        note_mounts(v, other);
-        check_other_container(v, other);
-    }
+    TREE_EACH (other, tree_get(v->pod, "containers"))
+        if (other != v->worker)
+            check_other_container(v, other);
 }
 
 /* ---- the worker's volumes ---- */
@@ -185,17 +184,34 @@ static void check_host_path(struct version *v, json_t *volume)
                          tree_text(volume, "name"), path));
 }
 
-/* An emptyDir mostly holds no state if it is in memory, serves a read-only root, or passes files between containers. */
-static void check_empty_dir(struct version *v, json_t *volume, const char *path)
+/* A read-only root needs a volume for each folder that the worker writes, and an init container for each file that it makes. Big scratch
+ * files often get an ephemeral claim. Without such a reason, a folder such as /config is on a volume because it has state. */
+static bool may_need_scratch_volume(const struct version *v, json_t *volume)
+{
+    bool is_prepared = json_object_get(v->prepared_volumes, tree_text(volume, "name"));
+    return is_prepared || tree_get(volume, "ephemeral") || tree_is_true(v->worker, "securityContext.readOnlyRootFilesystem");
+}
+
+/* A volume mostly holds no state if it is in memory, or passes files between running containers. */
+static bool may_hold_state(const struct version *v, json_t *volume, json_t *mount)
 {
     static const char *const temporary[] = { "/run", "/tmp", "/var/cache", "/var/log", "/var/run", "/var/tmp", NULL };
-    const char *name = tree_text(volume, "name");
-    bool has_other_purpose = json_object_get(v->shared_volumes, name) || tree_is_true(v->worker, "securityContext.readOnlyRootFilesystem");
-    if (tree_is(volume, "emptyDir.medium", "") && !has_other_purpose && !is_in_any(path, temporary))
+    bool is_shared = json_object_get(v->shared_volumes, tree_text(volume, "name"));
+    if (is_shared || !tree_is(volume, "emptyDir.medium", "") || is_in_any(tree_text(mount, "mountPath"), temporary))
+        return false;
+    return !(may_need_scratch_volume(v, volume) && inject_is_for_scratch_files(mount));
+}
+
+/* For a volume that ends with its Pod. */
+static void check_volume_of_pod(struct version *v, json_t *volume, json_t *mount)
+{
+    const char *name = tree_text(volume, "name"), *path = tree_text(mount, "mountPath");
+    check_reach_of_hook(v, "volume", name);
+    if (may_hold_state(v, volume, mount))
         add(v, RISK_EMPTY_DIR, path,
-            json_sprintf("volume %s is an emptyDir, so a standby takes over without the worker's files, or with old ones: use a claim "
-                         "with ReadWriteMany; if it holds no state",
-                         name));
+            json_sprintf("volume %s is an %s, so a standby takes over without the worker's files, or with old ones: use a claim "
+                         "with ReadWriteMany; if %s holds no state",
+                         name, tree_get(volume, "ephemeral") ? "ephemeral claim" : "emptyDir", path));
 }
 
 /* The server makes an emptyDir of a volume without a source. */
@@ -212,12 +228,10 @@ static void check_volumes(struct version *v)
         json_t *volume = volume_of(v, mount);
         if (tree_is_true(mount, "readOnly") || tree_is(mount, "name", LOCK_VOLUME))
             continue;
-        if (is_empty_dir(volume) || tree_get(volume, "ephemeral"))
-            check_reach_of_hook(v, "volume", tree_text(volume, "name"));
         if (tree_get(volume, "hostPath") && can_move)
             check_host_path(v, volume);
-        else if (is_empty_dir(volume))
-            check_empty_dir(v, volume, tree_text(mount, "mountPath"));
+        if (is_empty_dir(volume) || tree_get(volume, "ephemeral"))
+            check_volume_of_pod(v, volume, mount);
     }
 }
 
@@ -258,6 +272,7 @@ static void examine(struct version *v, json_int_t first_ordinal)
     v->volumes = json_object();
     v->data_volumes = inject_data_volumes(v->workload);
     v->shared_volumes = json_object();
+    v->prepared_volumes = json_object();
     TREE_EACH (volume, tree_get(v->pod, "volumes"))
         json_object_set_nocheck(v->volumes, tree_text(volume, "name"), volume);
     for (size_t risk = 0; risk < INJECT_RISKS; risk++)
@@ -265,13 +280,13 @@ static void examine(struct version *v, json_int_t first_ordinal)
 
     check_kind(v, first_ordinal);
     check_containers(v);
-    check_volumes(v); /* needs `shared_volumes` from the containers */
+    check_volumes(v); /* needs the mounts of the other containers */
     check_stop(v);
 }
 
 static void forget(struct version *v)
 {
-    json_t *const owned[] = { v->arguments, v->volumes, v->data_volumes, v->shared_volumes };
+    json_t *const owned[] = { v->arguments, v->volumes, v->data_volumes, v->shared_volumes, v->prepared_volumes };
     for (size_t i = 0; i < sizeof owned / sizeof(json_t *); i++)
         json_decref(owned[i]);
     for (size_t risk = 0; risk < INJECT_RISKS; risk++)

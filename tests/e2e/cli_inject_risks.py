@@ -100,6 +100,7 @@ def test_a_risk_refuses_only_standbys(here, name):
 
 @pytest.mark.parametrize(("name", "one"), [
     ("empty-dir", with_volume({})),
+    ("empty-dir", with_volume({"emptyDir": {}}, mounts("/config"))),
     ("empty-dir", with_volume({"emptyDir": {}}, mounts("/tmpl"))),
     ("empty-dir", {**EMPTY_DIR, "spec": {**EMPTY_DIR["spec"], "replicas": 0}}),
     ("init-containers", with_init(env=[{"name": "DATABASE", "value": "db"}])),
@@ -120,9 +121,9 @@ def test_further_forms(here, name, one):
     [with_volume({"emptyDir": {}}, mounts("/tmp"))],
     [with_volume({"emptyDir": {}}, mounts("/var/cache/web"))],
     [with_volume({"emptyDir": {}}, mounts(readOnly=True))],
-    [with_volume({"emptyDir": {}}, {"securityContext": {"readOnlyRootFilesystem": True}})],
     [with_volume({"emptyDir": {"medium": "Memory"}})],
     [beside(EMPTY_DIR, **mounts())],
+    [with_volume({"emptyDir": {}}, initContainers=[{"name": "logs", "image": "tool", "restartPolicy": "Always", **mounts()}])],
     [with_init()],
     [with_init(strategy={}, image="web")],
     [beside(**mounts(readOnly=True))],
@@ -141,6 +142,43 @@ def test_further_forms(here, name, one):
 ])
 def test_a_look_alike_is_no_risk(here, inputs):
     assert said(here, inputs, STANDBYS) == (0, [])
+
+
+def with_folders(form, paths, name="files", **mount):
+    """A volume that can have another reason than state."""
+    uses = {"volumeMounts": [{"name": name, "mountPath": path, **mount} for path in paths]}
+    pod = {"volumes": [{"name": name, **({"ephemeral": {"volumeClaimTemplate": {}}} if form == "ephemeral" else {"emptyDir": {}})}],
+           "initContainers": [{"name": "prepare", "image": "tool", **uses}] if form == "init_container" else []}
+    return [workload(pod=pod, container={**uses, "securityContext": {"readOnlyRootFilesystem": form == "read_only_root"}})]
+
+
+FORMS = ["read_only_root", "init_container", "ephemeral"]
+
+
+@pytest.mark.parametrize("form", FORMS)
+def test_state_is_found_on_a_volume_that_could_be_for_scratch_files(here, form):
+    paths = ["/data", "/var/lib/web", "/etc/web/data", "/opt/catalog", "/home/web/.web", "/logs-db", "/configurations" + "s" * 100]
+    done = here.call(with_folders(form, paths), "inject", "app.yaml", IMAGE, STANDBYS)
+    assert (done.returncode, re.findall(r"if (\S+) holds no state, give --accept=empty-dir", done.stderr)) == (1, paths)
+    assert ("volume files is an ephemeral claim" in done.stderr) == (form == "ephemeral")
+    assert said(here, with_folders(form, ["/data"], name="tmp"), STANDBYS) == (1, ["empty-dir"])
+
+
+@pytest.mark.parametrize("form", FORMS)
+def test_folders_for_scratch_files_pass(here, form):
+    paths = ["/tmp/data", "/data/tmp", "/opt/web/logs/", "/etc/web", "/web-conf", "/sockets", "/home/web/.cache", "/app/Plugins", "/app/web.yaml"]
+    assert said(here, with_folders(form, paths), STANDBYS) == (0, [])
+    assert said(here, with_folders(form, ["/home/web"], name="scratch"), STANDBYS) == (0, [])
+    assert said(here, with_folders(form, ["/opt/web/var"], subPath="app-tmp-dir"), STANDBYS) == (0, [])
+
+
+@pytest.mark.parametrize("form", FORMS)
+def test_such_state_blocks_no_update_of_a_workload_with_standbys(here, form):
+    inputs = with_folders(form, ["/data"])
+    output = converted(here, inputs, STANDBYS, "--accept=empty-dir")
+    assert said(here, output, STANDBYS) == (0, ["empty-dir"])
+    here.run(workload_in(output))
+    step(here, inputs, STANDBYS)
 
 
 @pytest.mark.parametrize("option", ["--stop-timeout=10m", "--lease-duration=1m", "--drain-timeout=1m"])
