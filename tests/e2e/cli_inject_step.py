@@ -75,6 +75,7 @@ FULL_POD = workload(pod={"resources": {"requests": SIZE}}, resources={"requests"
     ([workload(resources={"limits": SIZE})], USUAL),
     ([workload(resources={"requests": {"cpu": "99m"}})], cpu("99m")),
     ([workload(resources={"requests": {"cpu": 0.1}})], cpu("100m", "100m")),
+    ([workload(resources={"requests": {"cpu": "10m"}, "limits": {"cpu": 1}})], cpu("100m", "100m")),
     ([workload(resources={"limits": {"cpu": "10m"}})], cpu("100m", "100m")),
     ([ONE_CPU, limit_range(min={"cpu": "0.3"}), limit_range(min={"cpu": "200m"})], cpu('"0.3"', '"0.3"')),
     ([ONE_CPU, limit_range(min={"cpu": "200m"}, namespace="other")], cpu("100m", "100m")),
