@@ -14,8 +14,8 @@
 /* `phases` is a list with commas. */
 static bool has_phase(const char *phases, const char *wanted)
 {
-    for (const char *at = phases; *at; at += strspn(at, ", ")) {
-        size_t size = strcspn(at, ", ");
+    for (const char *at = phases; *at; at += strspn(at, TREE_SEPARATORS)) {
+        size_t size = strcspn(at, TREE_SEPARATORS);
         if (size == strlen(wanted) && strncmp(at, wanted, size) == 0)
             return true;
         at += size;

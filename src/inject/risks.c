@@ -9,8 +9,8 @@
 #include "inject/running.h"
 
 #define MARK "leasehold.dev/accept"
-#define SEPARATORS ", "
 
+enum { SHOWN_NAME_MAX = 64 };
 enum { REFUSALS_PER_RISK_MAX = 10 }; /* so that the list of refusals has room for all risks */
 _Static_assert(INJECT_MESSAGES_MAX / INJECT_RISKS >= REFUSALS_PER_RISK_MAX, "each risk is named");
 
@@ -38,37 +38,57 @@ static size_t find_risk(const char *text, size_t size)
     return risk;
 }
 
-/* Returns false if a name is unknown. */
-static bool accept_names(struct inject *j, const char *list)
+/* Sets `ret_unknown` to the first unknown name, or to "". */
+static void accept_names(struct inject *j, const char *list, char ret_unknown[SHOWN_NAME_MAX])
 {
-    bool knows_all = true;
-    for (list += strspn(list, SEPARATORS); *list; list += strspn(list, SEPARATORS)) {
-        size_t size = strcspn(list, SEPARATORS), risk = find_risk(list, size);
+    ret_unknown[0] = '\0';
+    for (list += strspn(list, TREE_SEPARATORS); *list; list += strspn(list, TREE_SEPARATORS)) {
+        size_t size = strcspn(list, TREE_SEPARATORS), risk = find_risk(list, size);
         if (risk < INJECT_RISKS)
             j->risks[risk].is_accepted = true;
-        else
-            knows_all = false;
+        else if (!ret_unknown[0])
+            snprintf(ret_unknown, SHOWN_NAME_MAX, "%.*s", (int)size, list);
         list += size;
     }
-    return knows_all;
+}
+
+/* Returns `ret`. */
+static const char *all_names(char ret[MESSAGE_MAX])
+{
+    ret[0] = '\0';
+    for (size_t risk = 0; risk < INJECT_RISKS; risk++)
+        append_item(ret, MESSAGE_MAX, names[risk]);
+    return ret;
 }
 
 static void read_accepted(struct inject *j)
 {
-    char all[MESSAGE_MAX] = "", accepted[MESSAGE_MAX] = "";
-    bool knows_all = !j->request->accept || accept_names(j, j->request->accept);
-    accept_names(j, tree_annotation(j->workload, MARK)); /* a later version may have written further names */
-    accept_names(j, tree_annotation(j->request->running.workload, MARK));
+    char all[MESSAGE_MAX], unknown[SHOWN_NAME_MAX], accepted[MESSAGE_MAX] = "";
+    accept_names(j, j->request->accept ? j->request->accept : "", unknown);
+    if (unknown[0])
+        inject_refuse(j, "--accept=%s has an unknown name: choose from %s", j->request->accept, all_names(all));
+    accept_names(j, tree_annotation(j->workload, MARK), unknown); /* a later version may have written further names */
+    accept_names(j, tree_annotation(j->request->running.workload, MARK), unknown);
 
-    for (size_t risk = 0; risk < INJECT_RISKS; risk++) {
-        append_item(all, sizeof all, names[risk]);
+    for (size_t risk = 0; risk < INJECT_RISKS; risk++)
         if (j->risks[risk].is_accepted)
             append_text(accepted, sizeof accepted, "%s%s", accepted[0] ? "," : "", names[risk]);
-    }
-    if (!knows_all)
-        inject_refuse(j, "--accept=%s has an unknown name: choose from %s", j->request->accept, all);
     if (accepted[0])
         tree_annotate(j->workload, MARK, json_string(accepted));
+}
+
+void risks_explain_refusals(struct inject *j)
+{
+    char all[MESSAGE_MAX], unknown[SHOWN_NAME_MAX];
+    json_t *mark = tree_get(json_object_get(tree_get(j->original, "metadata.annotations"), MARK), "");
+    if (!mark || inject_refused_risks(j) == 0)
+        return;
+
+    accept_names(j, tree_text(mark, ""), unknown);
+    if (!json_is_string(mark))
+        inject_refuse(j, "the annotation " MARK " is not a string: write it like empty-dir,host-path");
+    else if (unknown[0])
+        inject_refuse(j, "the annotation " MARK " has the unknown name '%s': choose from %s", unknown, all_names(all));
 }
 
 /* ---- before and after the update ---- */

@@ -14,6 +14,9 @@ void risks_prepare(struct inject *j);
  * risk before this update. Returns true if the user gets the message, or has accepted the risk. */
 bool risks_report(struct inject *j, enum inject_risk risk, bool has_begun, const char *format, ...) __attribute__((format(printf, 4, 5)));
 
+/* If a risk is refused, adds a refusal for an annotation that was meant to accept it, but is misspelled. Call it last. */
+void risks_explain_refusals(struct inject *j);
+
 /* pod_risks.c. Call it once `services` and `options` are complete, and before the Pod is wrapped. */
 void risks_check_pod(struct inject *j);
 

@@ -10,7 +10,8 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-#define TREE_VERBATIM '\xff' /* UTF-8 never has this byte */
+#define TREE_VERBATIM '\xff'       /* UTF-8 never has this byte */
+#define TREE_SEPARATORS ", \t\r\n" /* of a list in an annotation, which has line breaks if it is a block of YAML */
 
 /* NOLINTBEGIN(bugprone-macro-parentheses): `item` is a name */
 #define TREE_EACH(item, list)                                                                                                              \

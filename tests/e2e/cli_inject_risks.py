@@ -266,6 +266,32 @@ def test_an_unknown_name_is_refused_only_in_the_option(here):
     here.offline([workload(metadata={"annotations": {MARK: "of-a-later-version"}})])
 
 
+def annotated(one, names):
+    return {**one, "metadata": {**one["metadata"], "annotations": {MARK: names}}}
+
+
+@pytest.mark.parametrize("separator", [", ", "\n", ",\r\n", "\t"])
+def test_white_space_separates_the_names_of_the_annotation(here, separator):
+    output = here.offline([annotated(MANY, separator.join(MANY_NAMES) + "\n")], WORKER, STANDBYS)
+    assert sorted(workload_in(output)["metadata"]["annotations"][MARK].split(",")) == MANY_NAMES
+
+
+@pytest.mark.parametrize(("names", "fault"), [("long-stop, emptyDir,x", "has the unknown name 'emptyDir': choose from stateful-set, empty-dir"),
+                                              ("x" * 5000, f"has the unknown name '{'x' * 63}'"), (["empty-dir"], "is not a string")],
+                         ids=["misspelled", "long", "list"])
+def test_a_refusal_names_a_faulty_annotation(here, names, fault):
+    inputs = [annotated(EMPTY_DIR, names)]
+    here.run(EMPTY_DIR)
+    assert f"the annotation {MARK} {fault}" in here.call(inputs, "inject", "app.yaml", IMAGE, STANDBYS).stderr
+    assert f"the annotation {MARK} {fault}" in refusal(here, inputs, STANDBYS)
+    assert MARK not in refusal(here, [annotated(EMPTY_DIR, "long-stop")], STANDBYS)
+
+
+def test_a_line_break_hides_no_hook(here):
+    account = thing("ServiceAccount", "own", metadata={"annotations": {"helm.sh/hook": "pre-install,\npre-upgrade\n"}})
+    assert "own is a hook" in here.call([account, workload(pod={"serviceAccountName": "own"})], "inject", "app.yaml", IMAGE).stderr
+
+
 # ---- updates ----
 
 
