@@ -75,3 +75,8 @@ void inject_set_history(struct inject *j)
         tree_set(spec, LIMIT, json_integer(0));
     }
 }
+
+bool inject_drops_history(const struct inject *j)
+{
+    return tree_annotation(j->workload, OWN_LIMIT)[0];
+}

@@ -108,7 +108,7 @@ static bool leads_to_standbys(const struct inject *j)
         return r->replicas > 1;
     if (r->final_replicas)
         return r->final_replicas > 1;
-    return !j->was_wrapped && !running_is_wrapped(r->running.workload) && !inject_is_limited_to_one_pod(j);
+    return !j->was_wrapped && !running_is_wrapped(r->running.workload) && !inject_forbids_standbys(j);
 }
 
 void risks_prepare(struct inject *j)

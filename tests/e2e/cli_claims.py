@@ -1,6 +1,9 @@
 """Which PersistentVolumeClaim `inject` and `preflight --live` take for that of the workload, and when several nodes can use it."""
+import shlex
+
 import pytest
-from e2e.live_world import CLAIM, IMAGE, WITH_CLAIM, check, open_namespace, thing, workload
+import yaml
+from e2e.live_world import CLAIM, IMAGE, WITH_CLAIM, check, of_kind, open_namespace, pod_of, step, thing, workload
 
 GOAL = "--replicas=3"
 FOR_ONE_NODE = "volume data is ReadWriteOnce"
@@ -50,3 +53,74 @@ def test_only_a_volume_that_is_read_only_serves_several_nodes(here, source, read
     one = workload(pod={"volumes": [{"name": "data", source: {"claimName": "data", "readOnly": read_only}}]})
     done = here.call([both_modes, one], "inject", "app.yaml", IMAGE, GOAL)
     assert (done.returncode == 0, FOR_ONE_NODE in done.stderr) == (read_only, not read_only), done.stderr
+
+
+# ---- the way of a single Pod ----
+
+ONE_POD = ("--replicas=1", "--recreate")
+SECOND_STEP = "with --replicas 1 --recreate, which restores its history"
+GETS_RECREATE = "volume data is ReadWriteOnce, so web keeps one Pod, and gets Recreate"
+WITH_RISK = workload(pod={"volumes": [*WITH_CLAIM["spec"]["template"]["spec"]["volumes"], {"name": "queue", "emptyDir": {}}]},
+                     container={"volumeMounts": [{"name": "queue", "mountPath": "/queue"}]})
+
+
+def messages(here, inputs, *options):
+    return here.call(inputs, "inject", "app.yaml", IMAGE, *options).stderr
+
+
+def mode_of(objects):
+    spec = of_kind("Deployment", objects)["spec"]
+    return spec["replicas"], spec["strategy"]["type"], spec.get("revisionHistoryLimit", 10)
+
+
+def test_the_first_step_names_the_second_and_no_standbys(here):
+    said = messages(here, [CLAIM, WITH_RISK])
+    assert GETS_RECREATE in said and f"then inject {SECOND_STEP};" in said
+    assert "--replicas 3" not in said and "--accept" not in said
+
+    first = here.offline([CLAIM, WITH_RISK])
+    assert mode_of(first) == (1, "Recreate", 0)
+    assert mode_of(here.offline([CLAIM, WITH_RISK], *ONE_POD)) == mode_of(here.offline(first, *ONE_POD)) == (1, "Recreate", 10)
+    assert "warning" not in messages(here, [CLAIM, WITH_RISK], *ONE_POD)
+
+
+def test_the_messages_of_live_lead_to_the_end(here):
+    inputs = [CLAIM, WITH_RISK]
+    here.run(WITH_RISK)
+    first, said = step(here, inputs)
+    assert said[0].endswith(f"run this command again {SECOND_STEP}") and GETS_RECREATE in said[-1]
+    assert "--replicas 3" not in str(said) and "--accept" not in str(said)
+
+    here.run(of_kind("Deployment", first))
+    for options in (ONE_POD, ("--replicas=1",), ()):  # later calls can omit the options
+        output, said = step(here, inputs, *options)
+        assert mode_of(output) == (1, "Recreate", 10) and said[0].endswith("no need to run this command again")
+        here.run(of_kind("Deployment", output))
+
+
+def test_a_forgotten_recreate_is_kept_beside_a_pod_without_the_lock(here):
+    here.run_converted(WITH_CLAIM, *ONE_POD)
+    here.server.add(pod_of(WITH_CLAIM))
+    output, said = step(here, [CLAIM, WITH_CLAIM], "--replicas=1")
+    assert "first step" in said[0] and mode_of(output)[:2] == (1, "Recreate")
+
+
+@pytest.mark.parametrize("inputs", [[CLAIM, WITH_CLAIM], [WITH_CLAIM]], ids=["known", "unknown"])
+@pytest.mark.parametrize("options", [(GOAL,), ("--recreate", "--replicas", "3"), ("--recreate=no", GOAL), ("--replicas=1",)])
+def test_the_next_try_after_a_refusal_is_the_second_step(here, inputs, options):
+    _, *words = shlex.split(messages(here, inputs, *options).splitlines()[-1])
+    done = here.call(inputs, *words)
+    assert done.returncode == 0 and mode_of(yaml.safe_load_all(done.stdout)) == (1, "Recreate", 10), done.stderr
+
+
+def test_the_second_step_depends_on_what_is_known_of_the_claim(here):
+    assert f"with --replicas 3 --shared-volumes if its claims are ReadWriteMany, or else {SECOND_STEP};" in messages(here, [WITH_CLAIM])
+    for said in (messages(here, [claim("ReadWriteMany"), WITH_CLAIM]), messages(here, [CLAIM, WITH_CLAIM], "--shared-volumes")):
+        assert "with --replicas 3 for standbys" in said and "ReadWriteOnce" not in said
+
+
+def test_a_stateful_set_needs_no_second_step(here):
+    inputs = [CLAIM, {**WITH_CLAIM, "kind": "StatefulSet"}]
+    said = messages(here, inputs)
+    assert "so web keeps one Pod: " in said and "then inject" not in said and "--accept" not in said
+    assert "keep one replica and omit --replicas" in messages(here, inputs, GOAL)

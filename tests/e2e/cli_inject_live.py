@@ -190,7 +190,7 @@ def test_a_paused_deployment_is_refused(here):
 
 def test_a_volume_that_forbids_standbys_is_refused_before_the_first_step(here):
     here.run(WITH_CLAIM)
-    assert "standbys on other nodes cannot start: keep one replica and omit --replicas" in refusal(here, [WITH_CLAIM, CLAIM], GOAL)
+    assert "standbys on other nodes cannot start: keep one Pod with --replicas 1 --recreate" in refusal(here, [WITH_CLAIM, CLAIM], GOAL)
     assert without_uids(step(here, [WITH_CLAIM, CLAIM])[0]) == here.offline([WITH_CLAIM, CLAIM])
 
 

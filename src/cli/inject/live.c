@@ -194,19 +194,31 @@ static bool check_grant(const struct cluster_client *c, const struct inject *ste
 
 /* ---- the output ---- */
 
-static void announce(const struct cluster_client *c, const struct step_facts *f, const struct step *s)
+/* `output` is the result of the step. Returns `ret`, or a constant. */
+static const char *next_call(const struct step_facts *f, const struct step *s, const struct inject *output, char ret[INJECT_MESSAGE_MAX])
 {
-    char advice[2 * MESSAGE_MAX], command[MESSAGE_MAX];
-    const struct kube_config *config = api_config(c->api);
-    if (s->replicas)
-        snprintf(advice, sizeof advice, "no need to run this command again");
-    else
-        snprintf(advice, sizeof advice, "%srun this command again%s after `%s`", f->replicas ? "" : "for standbys, ",
-                 f->replicas ? "" : " with --replicas 3", situation_kubectl(f, "rollout status", command));
+    char wait[MESSAGE_MAX], options[INJECT_ADVICE_MAX];
+    bool is_limited = inject_limits_second_step(output, options);
+    if (s->replicas || (!f->replicas && is_limited && !options[0]))
+        return "no need to run this command again";
 
+    situation_kubectl(f, "rollout status", wait);
+    if (f->replicas)
+        snprintf(ret, INJECT_MESSAGE_MAX, "run this command again after `%s`", wait);
+    else if (is_limited)
+        snprintf(ret, INJECT_MESSAGE_MAX, "after `%s`, run this command again with %s", wait, options);
+    else
+        snprintf(ret, INJECT_MESSAGE_MAX, "for standbys, run this command again with --replicas 3 after `%s`", wait);
+    return ret;
+}
+
+static void announce(const struct cluster_client *c, const struct step_facts *f, const struct step *s, const struct inject *output)
+{
+    char advice[INJECT_MESSAGE_MAX];
+    const struct kube_config *config = api_config(c->api);
     cli_log("inject", "%s%s, namespace %s: %s step for %s %s; %s", config->context ? "context " : "",
             config->context ? config->context : config->source, c->namespace_, s->replicas ? "second" : "first",
-            tree_text(f->input->workload, "kind"), f->input->name, advice);
+            tree_text(f->input->workload, "kind"), f->input->name, next_call(f, s, output, advice));
 }
 
 static void warn(const struct step_facts *f, const struct step *s)
@@ -222,6 +234,25 @@ static void warn(const struct step_facts *f, const struct step *s)
             cli_log("inject", "warning: %s", sentence);
 }
 
+/* If the input forbids the standbys, the user must learn that before the first step restarts the worker. So this repeats the conversion
+ * that has failed, whose remedies can now name the cluster. The cluster can also lift the refusal, as by an earlier --recreate.
+ * Returns the exit code. */
+static int check_second_step(const struct call *call, const struct step_facts *f)
+{
+    struct step second;
+    struct conversion made;
+    if (!f->replicas || json_array_size(f->input->refusals) == 0)
+        return EXIT_OK;
+
+    step_assume_second(f, f->replicas, &second);
+    struct inject_request request = step_request(f, &second, call->request);
+    conversion_make(call, &request, &made);
+    if (made.code != EXIT_OK)
+        messages_print_result(call->arguments, &made);
+    conversion_free(&made);
+    return made.code;
+}
+
 /* `updated` has the objects of the cluster that the step updates. */
 static int print_step(const struct call *call, const struct cluster_client *c, const struct step_facts *f, json_t *updated)
 {
@@ -234,11 +265,9 @@ static int print_step(const struct call *call, const struct cluster_client *c, c
     bool creates_role;
     if (!check_role(c, f, &creates_role))
         return EXIT_FAILED;
-
-    /* If the input forbids the standbys, the user must learn that before the first step restarts the worker. So repeat
-     * the conversion that has failed, whose remedies can now name the cluster. */
-    if (f->replicas && json_array_size(f->input->refusals) > 0)
-        step_assume_second(f, f->replicas, &step);
+    int code = check_second_step(call, f);
+    if (code != EXIT_OK)
+        return code;
 
     struct conversion made;
     struct inject_request request = step_request(f, &step, call->request);
@@ -251,7 +280,7 @@ static int print_step(const struct call *call, const struct cluster_client *c, c
         return EXIT_FAILED;
     }
     if (made.code == EXIT_OK) {
-        announce(c, f, &step);
+        announce(c, f, &step, &made.result);
         warn(f, &step);
     }
     messages_print_result(call->arguments, &made);
