@@ -14,12 +14,18 @@ static bool means_true(const char *text)
     return words_have_in_any_case((const char *const[]){ "y", "yes", "on", "true", NULL }, text);
 }
 
+static bool means_false(const char *text)
+{
+    return words_have_in_any_case((const char *const[]){ "n", "no", "off", "false", NULL }, text);
+}
+
 bool tree_is_plain_text(const char *text)
 {
-    static const char *const special[] = { "", "~", "null", "n", "no", "off", "false", "<<", "=", ".inf", "+.inf", "-.inf", ".nan", NULL };
+    static const char *const special[] = { "", "~", "null", "<<", "=", ".inf", "+.inf", "-.inf", ".nan", NULL };
     bool begins_as_number = isdigit((unsigned char)text[strspn(text, "+-._")]);
     bool may_be_number_or_time = begins_as_number && !text[strspn(text, "0123456789abcdefABCDEFoOxXtTzZ+-._:, \t")];
-    return !may_be_number_or_time && !means_true(text) && !words_have_in_any_case(special, text);
+    bool is_boolean = means_true(text) || means_false(text);
+    return !may_be_number_or_time && !is_boolean && !words_have_in_any_case(special, text);
 }
 
 /* Copies the first key of `path`, and returns the rest. */
@@ -40,13 +46,16 @@ json_t *tree_get(json_t *node, const char *path)
     return json_is_null(node) ? NULL : node;
 }
 
+static const char *without_mark(const char *text)
+{
+    const char *mark = strrchr(text, TREE_VERBATIM);
+    return mark ? mark + 1 : text;
+}
+
 const char *tree_text(json_t *node, const char *path)
 {
     const char *text = json_string_value(tree_get(node, path));
-    if (!text)
-        return "";
-    const char *mark = strrchr(text, TREE_VERBATIM);
-    return mark ? mark + 1 : text;
+    return text ? without_mark(text) : "";
 }
 
 bool tree_is(json_t *node, const char *path, const char *text)
@@ -75,6 +84,32 @@ json_int_t tree_number(json_t *node, const char *path, json_int_t otherwise)
     }
     bool fits = number >= 0 && number <= INT32_MAX;
     return fits && number <= (double)(json_int_t)number ? (json_int_t)number : otherwise;
+}
+
+static json_t *verbatim_as_json(json_t *scalar)
+{
+    char *end;
+    const char *text = tree_text(scalar, "");
+    json_int_t number = strtoll(text, &end, 0);
+    if (means_true(text) || means_false(text))
+        return json_boolean(means_true(text));
+    return end > text && !*end ? json_integer(number) : json_string(text);
+}
+
+json_t *tree_as_json(json_t *node) /* NOLINT(misc-no-recursion): the reader limits the depth */
+{
+    if (json_is_string(node) && json_string_value(node)[0] == TREE_VERBATIM)
+        return verbatim_as_json(node);
+    if (!json_is_object(node) && !json_is_array(node))
+        return json_incref(node);
+
+    const char *key;
+    json_t *value, *copy = json_is_object(node) ? json_object() : json_array();
+    json_object_foreach (node, key, value)
+        json_object_set_new(copy, without_mark(key), tree_as_json(value));
+    TREE_EACH (item, node)
+        json_array_append_new(copy, tree_as_json(item));
+    return copy;
 }
 
 json_t *tree_find(json_t *list, const char *path, const char *text)

@@ -30,6 +30,10 @@ bool tree_is_true(json_t *node, const char *path);
 /* Returns `otherwise` if there is no whole number from 0 to INT32_MAX. */
 json_int_t tree_number(json_t *node, const char *path, json_int_t otherwise);
 
+/* Returns a copy for a request in JSON. A verbatim scalar becomes a boolean, a whole number, or else its text, so the server may reject it.
+ */
+json_t *tree_as_json(json_t *node);
+
 /* Returns the last item of `list` that has `text` at `path`, or NULL. If `text` is NULL, any value matches. */
 json_t *tree_find(json_t *list, const char *path, const char *text);
 

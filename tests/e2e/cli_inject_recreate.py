@@ -6,6 +6,7 @@ from e2e.live_world import (
     SERVICE,
     WEB,
     check,
+    command_of,
     of_kind,
     open_namespace,
     pod_of,
@@ -163,6 +164,35 @@ def test_an_ended_pod_does_not_block_an_update_that_replaces_no_pod(here, replic
     here.run_converted(WEB, *GOAL)
     add_ended_pod(here)
     assert mode_of(step(here, [WEB], "--recreate", f"--replicas={replicas}")[0]) == ("Recreate", replicas, True)
+
+
+def patches(here):
+    return [request.is_dry_run for request in here.server.requests if (request.method, request.resource) == ("PATCH", "deployments")]
+
+
+def test_the_server_is_asked_only_beside_an_ended_pod(here):
+    here.run_converted(WEB, *GOAL)
+    step(here, [WEB], *GOAL)
+    assert patches(here) == []
+    add_ended_pod(here)
+    step(here, [WEB], *GOAL)
+    assert patches(here) == [True]
+    assert "has ended" not in check(here, [WEB], *GOAL)
+
+
+@pytest.mark.parametrize("status", [403, 422, 500])
+def test_a_denied_dry_run_counts_as_a_change(here, status):
+    here.run_converted(WEB, *GOAL)
+    add_ended_pod(here)
+    here.server.reject(status, "PATCH", "deployments")
+    assert "delete pod web-abc-left" in refusal(here, [WEB], *GOAL)
+
+
+def test_the_dry_run_has_what_the_step_keeps_of_the_running_workload(here):
+    here.run_converted(WEB, *GOAL, "--outlive=1h", KEY_FILE)
+    here.run(of_kind("Deployment", step(here, [WEB], *GOAL, "--outlive=1h")[0]))
+    add_ended_pod(here)
+    assert KEY_FILE in command_of(step(here, [WEB], *GOAL, "--outlive=1h")[0])
 
 
 def test_without_a_worker_an_ended_pod_is_only_a_warning(here):

@@ -12,7 +12,7 @@ REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 NAMES = ("mixed_fleets", "camel_example", "spring_example", "camel_control", "camel_lock", "outages", "pauses", "copies", "dev_clients",
          "strange_hands", "stages", "shorter_leases", "kubectl",
          "controller_runtime", "orders", "pasted_blocks", "removals", "update_blocks", "inject_live", "stay_wrapped", "headless", "live", "first_step", "gitops",
-         "inject_recreate", "own_patches",
+         "inject_recreate", "own_patches", "inject_ended_pod",
          "argocd_plugin", "zones", "credentials", "rights", "releases", "configmap", "members", "hosts", "bindings", "same_answers", "same_writes",
          "same_authors", "future_stamps", "fencing", "doctor", "prometheus", "inject", "manifests", "kubeconfig_written", "alerts", "inject_saved",
          "broken_server", "go_sql", "camel_drain", "kubeconfig_flags", "kubeconfig", "static", "versions", "postfix", "webhooks")

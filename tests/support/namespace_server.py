@@ -114,6 +114,10 @@ class NamespaceServer(contextlib.AbstractContextManager["NamespaceServer"]):
         key = request.resource, request.name or request.body["metadata"]["name"]
         if request.method == "POST" and key in self.objects:
             return failure(409, "it exists already")
+        if request.is_dry_run and isinstance(request.body, list):  # a JSON patch
+            (change,) = request.body
+            assert (change["op"], change["path"]) == ("replace", "/spec/template")
+            return 200, {**self.objects[key], "spec": {**self.objects[key]["spec"], "template": change["value"]}}
         if request.is_dry_run:
             return 200, request.body
         if request.method == "DELETE":

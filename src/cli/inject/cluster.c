@@ -123,7 +123,8 @@ static void send_request(const struct cluster_client *c, const char *method, con
     }
 
     bool is_patch = strcmp(method, "PATCH") == 0;
-    const char *type = is_patch ? "application/merge-patch+json" : "application/yaml";
+    const char *patch_type = json_is_array(body) ? "application/json-patch+json" : "application/merge-patch+json";
+    const char *type = is_patch ? patch_type : "application/yaml";
     char *text = NULL;
     if (body)
         text = is_patch ? json_dumps(body, JSON_COMPACT) : write_yaml(body);

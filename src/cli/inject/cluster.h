@@ -49,7 +49,7 @@ struct cluster_target cluster_target_of(json_t *object);
 bool cluster_is_in_namespace(const struct cluster_client *c, json_t *object);
 
 /* Sends one request, and repeats it a few times while the server answers 429. `body` may be NULL, and may have verbatim scalars,
- * except in a PATCH, which is a merge patch.
+ * except in a PATCH. That is a merge patch, or a JSON patch if `body` is an array.
  * Returns the object of a successful answer, or a log as a string. The caller frees it. Returns NULL after a failure. */
 json_t *cluster_request(const struct cluster_client *c, const char *method, struct cluster_target target, json_t *body,
                         struct cluster_answer *ret);

@@ -4,6 +4,7 @@
 #include "cli/inject/escalation.h"
 #include "cli/inject/messages.h"
 #include "cli/inject/obstacles.h"
+#include "cli/inject/replacement.h"
 #include "cli/output/log.h"
 #include "inject/running.h"
 #include "inject/tree.h"
@@ -257,7 +258,7 @@ static int check_second_step(const struct call *call, const struct step_facts *f
 static int print_step(const struct call *call, const struct cluster_client *c, const struct step_facts *f, json_t *updated)
 {
     struct step step;
-    step_decide(f, &step);
+    replacement_decide_step(call, c, f, &step);
     if (step.safety != STEP_SAFE) {
         cli_log("inject", "%s: %s", step.cause, step.remedy);
         return EXIT_FAILED;

@@ -7,7 +7,6 @@
 #include "base/time_text.h"
 #include "cli/inject/lock.h"
 #include "inject/running.h"
-#include "inject/template.h"
 #include "inject/tree.h"
 
 #define CHOOSE_YOURSELF "omit --live and choose the step yourself (docs/reference/inject.md#without-the-cluster)"
@@ -209,25 +208,21 @@ static bool is_in_rolling_update(const struct situation *now)
     return now->state == WORKLOAD_ROLLING && situation_is_in_rollout(now) && now->running_replicas > 0;
 }
 
-static bool replaces_pods(const struct situation *now)
-{
-    return is_in_rolling_update(now) || !template_is_kept(now->facts->running.workload, now->facts->input->workload);
-}
-
 /* If Recreate stays, each release has the same wait. But if a broken release has left no working Pod, there is no worker to lose, and this
  * update may be the rollback. Then it only sets the warning. */
 static bool release_waits_for_leftover(const struct situation *now, struct step *s)
 {
     const struct step_facts *f = now->facts;
     static const char update[] = "a rollout with Recreate";
-    if (step_output_replicas(s) == 0 || !replaces_pods(now))
+    struct step delay;
+    bool replaces_pods = is_in_rolling_update(now) || !f->keeps_template;
+    if (step_output_replicas(s) == 0 || !replaces_pods || !has_leftover(f, update, &delay))
         return false;
+
+    s->assumes_new_template = !is_in_rolling_update(now);
     if (may_have_worker(f))
         return has_leftover(f, update, s);
-
-    struct step delay;
-    if (has_leftover(f, update, &delay))
-        snprintf(s->warning, sizeof s->warning, "%s: %s", delay.cause, delay.remedy);
+    snprintf(s->warning, sizeof s->warning, "%s: %s", delay.cause, delay.remedy);
     return false;
 }
 

@@ -18,7 +18,8 @@ struct step_facts {
     const char *kubectl_namespace; /* the one that kubectl uses in this Pod; NULL: it is the same */
     const char *cluster_options;   /* for the commands in a remedy, as in struct cluster_client */
     struct inject_running running;
-    int64_t now_us; /* by the server's clock */
+    int64_t now_us;      /* by the server's clock */
+    bool keeps_template; /* the server has shown that the step replaces no Pod, see replacement.h */
 };
 
 /* The running workload. In the last three states, its template is converted. */

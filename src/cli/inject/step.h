@@ -31,6 +31,7 @@ struct step {
     enum step_safety safety;
     char cause[MESSAGE_MAX], remedy[MESSAGE_MAX]; /* unless it is safe */
     char warning[2 * MESSAGE_MAX + 2];            /* "CAUSE: REMEDY" of what delays a safe step, or "" */
+    bool assumes_new_template;                    /* the cause or the warning would not hold with `keeps_template` */
 };
 
 /* Chooses a step even if it is not safe, so that the caller can look for further faults. */

@@ -108,10 +108,9 @@ static void decide(struct example e, char ret[MESSAGE_MAX])
                             .names_namespace = !e.lacks_namespace,
                             .cluster_options = " --context=c --namespace=shop",
                             .now_us = 1, /* just after the time in OVERDUE */
+                            .keeps_template = e.keeps_template,
                             .running.workload = parse("value: ", e.workload, ""),
                             .running.pods = e.hides_pods ? NULL : parse("value: [", e.pods, "]") };
-    if (e.keeps_template)
-        tree_set(f.running.workload, "spec.template", json_incref(tree_get(input.workload, "spec.template")));
     step_decide(&f, &step);
     ret[0] = '\0';
     if (step.safety == STEP_SAFE)

@@ -1,6 +1,5 @@
 leasehold_unit_test(inject stream)
 leasehold_unit_test(inject manifests)
-leasehold_unit_test(inject template)
 leasehold_unit_test(inject volumes)
 
 if(NOT LEASEHOLD_MUTANTS OR NOT LEASEHOLD_ALL_TESTS)
