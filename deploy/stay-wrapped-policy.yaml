@@ -236,23 +236,35 @@ spec:
   validationActions: [Deny]
 ---
 # The Role of `leasehold inject` may patch Pods, and RBAC cannot name the Pods of a Deployment. With this policy, a Pod may change only its
-# own leader's label and deletion cost, and remove that label from other Pods of its account.
+# own leader's label and deletion cost, and remove that label from other Pods of its account. The server evaluates the policy for each
+# Role in the namespace, as `params`.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: leasehold-own-patches
 spec:
   failurePolicy: Fail
+  paramKind: {apiVersion: rbac.authorization.k8s.io/v1, kind: Role}
   matchConstraints:
     resourceRules:
     - {apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [UPDATE]}
   matchConditions:
-  # RBAC names only one of the Roles that allow a patch. An account that may also get the Pod has another Role, and may need its own patches.
   - name: allowed-by-inject
     expression: >-
       request.userInfo.username.startsWith('system:serviceaccount:') &&
-      authorizer.requestResource.check('patch').reason().matches(' of Role "[^"]+-leasehold(-preflight)?" ') &&
-      !authorizer.requestResource.check('get').allowed()
+      authorizer.requestResource.check('patch').reason().matches(' of Role "[^"]+-leasehold(-preflight)?" ')
+  # RBAC names a random one of the Roles that allow a request, so the application may have another one for its own patches. The Role of
+  # `inject` allows neither update nor get. So these show the other Role: it allows update, or it allows get and has a rule for the patch.
+  - name: has-no-own-role
+    expression: >-
+      request.userInfo.username.startsWith('system:serviceaccount:') &&
+      !authorizer.requestResource.check('update').allowed() &&
+      [authorizer.requestResource.check('get').reason()].all(reason, !reason.contains(' of Role "') || params == null ||
+      reason.contains(' of Role "' + params.metadata.name + '" ') && !params.rules.exists(rule,
+      rule.verbs.exists(verb, verb in ['patch', '*']) &&
+      rule.?apiGroups.orValue([]).exists(group, group in ['', '*']) &&
+      rule.?resources.orValue([]).exists(resource, resource in ['pods', '*']) &&
+      request.name in rule.?resourceNames.orValue([request.name])))
   variables:
   - name: isOfAccount
     expression: request.userInfo.username == 'system:serviceaccount:' + request.namespace + ':' + oldObject.spec.?serviceAccountName.orValue('')
@@ -296,7 +308,9 @@ spec:
   validations:
   - expression: variables.isOfAccount && (variables.isOwn || variables.onlyRemovesLabels)
     reason: Forbidden
-    message: Leasehold's Role may only change the Pod in which it runs, and remove the leader's label from other Pods of its account
+    message: >-
+      Leasehold's Role may only change the Pod in which it runs, and remove the leader's label from other Pods of its account. If another
+      Role allows this patch, add the verb update to that Role
   - expression: >-
       (variables.changesOnlyLeaderLabel || variables.hasOwnSetup) &&
       variables.changedAnnotations.all(k, k == 'controller.kubernetes.io/pod-deletion-cost') &&
@@ -305,7 +319,9 @@ spec:
       object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences &&
       object.metadata.?generateName == oldObject.metadata.?generateName
     reason: Forbidden
-    message: Leasehold's Role may only change the label of --label-pod, and the deletion cost
+    message: >-
+      Leasehold's Role may only change the label of --label-pod, and the deletion cost. If another Role allows this patch, add the verb
+      update to that Role
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -313,4 +329,5 @@ metadata:
   name: leasehold-own-patches
 spec:
   policyName: leasehold-own-patches
+  paramRef: {selector: {}, parameterNotFoundAction: Allow}
   validationActions: [Deny]

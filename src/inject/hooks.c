@@ -8,7 +8,6 @@
 #include "inject/internal.h"
 #include "inject/running.h"
 
-#define HELM_HOOK "helm.sh/hook"
 #define ACCOUNT_IS_HOOK "the service account %s is a hook, so each update replaces it, and no worker runs until the Pods restart: %s"
 
 /* `phases` is a list with commas. */
@@ -26,7 +25,7 @@ static bool has_phase(const char *phases, const char *wanted)
 /* `workload` shows which tool applies the updates. If it does not, the account may be meant for any of them. */
 static bool is_hook_of_updates(json_t *account, json_t *workload)
 {
-    const char *of_helm = tree_annotation(account, HELM_HOOK), *of_argo = tree_annotation(account, "argocd.argoproj.io/hook");
+    const char *of_helm = tree_annotation(account, HELM_HOOK), *of_argo = tree_annotation(account, ARGO_HOOK);
     bool runs_in_install = has_phase(of_helm, "pre-install") || has_phase(of_helm, "post-install");
     bool runs_in_upgrade = has_phase(of_helm, "pre-upgrade") || has_phase(of_helm, "post-upgrade");
     bool runs_in_sync = has_phase(of_argo, "PreSync") || has_phase(of_argo, "Sync") || has_phase(of_argo, "PostSync");

@@ -16,7 +16,7 @@ enum {
     NAMED_PODS_MAX = 1000, /* the Role of a larger StatefulSet names none, so that it fits into an annotation of kubectl */
 };
 
-static long wave_of(json_t *object)
+long inject_wave_of(json_t *object)
 {
     return strtol(tree_annotation(object, SYNC_WAVE), NULL, 10);
 }
@@ -35,7 +35,7 @@ static json_t *own_object(struct inject *j, const char *version, const char *kin
 
     /* Argo CD begins a later wave only when the workload is healthy, which needs this object. */
     const char *wave = tree_annotation(j->workload, SYNC_WAVE);
-    if (is_new || wave_of(object) > wave_of(j->workload))
+    if (is_new || inject_wave_of(object) > inject_wave_of(j->workload))
         tree_annotate(object, SYNC_WAVE, wave[0] ? json_string(wave) : NULL);
     return object;
 }
@@ -198,7 +198,16 @@ static json_t *name_own_pods(const struct inject *j)
     return names;
 }
 
-static json_t *make_rules(struct inject *j, const struct inject_needs *needs)
+/* Call it once the binding is complete. The Pods of an earlier account lack the application's Role, and so may the Pod of a preflight. */
+static bool needs_patch(const struct inject *j, const char *account)
+{
+    if (tree_is(j->options, "--label-pod", ""))
+        return false;
+    bool has_other_users = j->request->is_preflight || json_array_size(tree_get(j->binding, "subjects")) > 1;
+    return has_other_users || !inject_has_own_patch(j, account);
+}
+
+static json_t *make_rules(struct inject *j, const struct inject_needs *needs, const char *account)
 {
     const char *group = needs->locks_are_configmaps ? "" : "coordination.k8s.io";
     const char *resource = needs->locks_are_configmaps ? "configmaps" : "leases";
@@ -211,7 +220,7 @@ static json_t *make_rules(struct inject *j, const struct inject_needs *needs)
         allow(rules, "", "pods", NULL, json_pack("[ss]", "list", "watch"));
     if (needs->writes_events)
         allow(rules, "", "events", NULL, json_pack("[s]", "create"));
-    if (!tree_is(j->options, "--label-pod", "")) {
+    if (needs_patch(j, account)) {
         json_t *pods = name_own_pods(j); /* a patch can replace the image of a Pod */
         allow(rules, "", "pods", pods, json_pack("[s]", "patch"));
         json_decref(pods);
@@ -286,10 +295,10 @@ void inject_grant_rights(struct inject *j, const struct inject_needs *needs)
         provide_token(j, account);
 
     j->role = own_object(j, RBAC "/v1", "Role", name);
-    tree_set(j->role, "rules", make_rules(j, needs));
     j->binding = own_object(j, RBAC "/v1", "RoleBinding", name);
     inject_bind(j->binding, name, account);
     bind_running_pods(j, j->binding, name, account);
+    tree_set(j->role, "rules", make_rules(j, needs, account));
     if (inject_find_nearby(j, "ServiceAccount", name)) /* also that of an earlier pass */
         own_object(j, "v1", "ServiceAccount", name);
     inject_keep_rights(j, name, account);

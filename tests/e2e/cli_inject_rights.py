@@ -1,5 +1,6 @@
 """What `inject` grants, and when `--live` changes a selector. tests/interop/own_patches.py and stay_wrapped.py have the real server."""
 import pytest
+import yaml
 from e2e.live_world import IMAGE, LABELS, SERVICE, WEB, check, command_of, of_kind, open_namespace, step, thing, workload
 
 GOAL, WORKER = "--replicas=3", "--container=web"
@@ -147,3 +148,51 @@ def test_a_first_step_with_several_pods_selects_the_leader(here, names_replicas)
         web = workload()
         del web["spec"]["replicas"]
     assert selector(step(here, [web, SERVICE])[0]) == SELECTS_LEADER
+
+
+# ---- an application that patches Pods ----
+
+RULE = {"apiGroups": [""], "resources": ["pods"], "verbs": ["patch"]}
+ACCOUNT = {"kind": "ServiceAccount", "name": "own"}
+CHART = {"labels": {"app.kubernetes.io/managed-by": "Helm"}}
+
+
+def with_role(rule=None, subject=None, kind="Role", name="own", role=None, binding=None, web=None):
+    """The last three are metadata."""
+    return [SERVICE, thing(kind, name, metadata=role, rules=[RULE | (rule or {})]),
+            thing("RoleBinding", "own", metadata=binding, roleRef={"kind": kind, "name": name}, subjects=[ACCOUNT | (subject or {})]),
+            workload(metadata=web, pod={"serviceAccountName": "own"})]
+
+
+def adds_patch(objects, name="web-leasehold"):
+    (role,) = (one for one in objects if (one["kind"], one["metadata"]["name"]) == ("Role", name))
+    return any("patch" in rule["verbs"] for rule in role["rules"])
+
+
+@pytest.mark.parametrize("inputs", [with_role(), with_role({"apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]}), with_role(kind="ClusterRole"),
+                                    with_role(subject={"namespace": "shop"}, web={"namespace": "shop"}),
+                                    with_role(subject={"namespace": "shop"}, binding={"namespace": "shop"}, web=CHART)])
+def test_the_role_omits_a_patch_that_the_account_has(here, inputs):
+    output = here.offline(inputs, GOAL)
+    assert not adds_patch(output)
+    assert "--label-pod=leasehold.dev/leader=true" in command_of(output)
+    assert here.offline(output) == output
+    assert adds_patch(here.offline([one for one in output if one["metadata"]["name"] != "own"]))
+
+
+@pytest.mark.parametrize("inputs", [
+    with_role({"verbs": ["get", "update"]}), with_role({"resources": ["pods/status"]}), with_role({"apiGroups": ["apps"]}),
+    with_role({"resourceNames": ["db"]}), with_role(name="other-leasehold"), with_role()[:1] + with_role()[2:],
+    with_role(subject={"name": "other"}), with_role(subject={"kind": "User"}), with_role(subject={"namespace": "shop"}),
+    with_role(subject={"namespace": "other"}, web={"namespace": "shop"}), with_role(role={"namespace": "other"}),
+    with_role(subject={"namespace": "shop"}, binding={"namespace": "kube-system"}, web=CHART),
+    with_role(role={"annotations": {"helm.sh/hook": "pre-install"}}), with_role(binding={"annotations": {"argocd.argoproj.io/hook": "PreSync"}}),
+    with_role(binding={"annotations": {"argocd.argoproj.io/sync-wave": "1"}})])
+def test_the_role_keeps_its_patch_in_doubt(here, inputs):
+    assert adds_patch(here.offline(inputs, GOAL))
+
+
+def test_the_role_keeps_its_patch_for_pods_without_the_other_role(here):
+    here.run_converted(WEB, GOAL)
+    assert adds_patch(step(here, with_role(), GOAL)[0])
+    assert adds_patch(yaml.safe_load_all(here.call(with_role(), "preflight", "app.yaml", IMAGE).stdout), "web-leasehold-preflight")

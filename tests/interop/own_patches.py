@@ -4,11 +4,12 @@ The policy reads the reason of the authorizer, whose text is no API. So also run
 """
 import json
 import subprocess
+import sys
 
 import pytest
 import yaml
 from interop.inject import LEADER_LABEL
-from interop.realserver import ApiError, RealServer
+from interop.realserver import REPOSITORY, ApiError, RealServer
 from interop.stay_wrapped import POLICY, App
 from support import LEASEHOLD
 from support.process import alone, wait_for
@@ -16,6 +17,7 @@ from support.process import alone, wait_for
 COST = "controller.kubernetes.io/pod-deletion-cost"
 IMAGE = {"spec": {"containers": [{"name": "web", "image": "other"}]}}
 PLAIN = {"containers": [{"name": "web", "image": "web"}]}
+MARKER = "podtemplates"  # no other Role has this resource
 PREFLIGHT = "web-leasehold-preflight"
 
 
@@ -62,9 +64,19 @@ class Pods(App):
             return False
         return True
 
-    def grant(self, verbs):
-        self.kubectl("create", "role", "own", f"--verb={verbs}", "--resource=pods")
-        self.kubectl("create", "rolebinding", "own", "--role=own", f"--serviceaccount={self.namespace}:web-leasehold")
+    def grant(self, verbs, name="own", kind="role", binding="rolebinding", *options):
+        """Returns once the Role is in effect. No earlier ClusterRoleBinding may have the last verb."""
+        name = f"{self.namespace}-{name}"
+        self.kubectl("create", kind, name, f"--verb={verbs}", f"--resource=pods,{MARKER}", *options)
+        self.kubectl("create", binding, name, f"--{kind}={name}", f"--serviceaccount={self.namespace}:web-leasehold")
+        attributes = {"namespace": self.namespace, "verb": verbs.split(",")[-1], "resource": MARKER, "name": "db"}
+        review = {"spec": {"user": f"system:serviceaccount:{self.namespace}:web-leasehold", "resourceAttributes": attributes}}
+        wait_for(lambda: name in self.request("POST", "/apis/authorization.k8s.io/v1/subjectaccessreviews", review)["status"].get("reason", ""),
+                 "the Role to take effect", 60)
+
+    def answers(self, pod, patch):
+        """RBAC can name another Role each time."""
+        return {self.allows(pod, patch) for _ in range(40)}
 
     def role_finding(self):
         """Plays the Pod of `preflight`."""
@@ -133,11 +145,80 @@ def test_a_setup_by_hand_with_such_a_role_keeps_its_label(server):
     assert not pods.allows("by-hand", IMAGE, user) and not pods.allows("by-hand", metadata(labels={"role": "leader"}))
 
 
-def test_an_application_with_a_role_of_its_own_keeps_its_patches(server):
+@pytest.mark.parametrize("how", [("role", "rolebinding"), ("clusterrole", "rolebinding"), ("clusterrole", "clusterrolebinding")], ids="-".join)
+def test_an_account_that_only_reads_pods_is_limited(server, how):
     pods = Pods(server)
-    pods.grant("get,patch")
-    wait_for(lambda: pods.allows("db", IMAGE), "the other Role to take effect", 60)
-    assert all(pods.allows("db", IMAGE) for _ in range(20)), "RBAC can name either Role"
+    pods.grant("get,list,watch", "own", *how)
+    assert pods.answers("db", IMAGE) == pods.answers("web-0", IMAGE) == {False}
+    assert pods.answers("web-0", leader("true")) == pods.answers("web-1", leader(None)) == {True}
+
+    pods.grant("get,delete", "second")
+    assert pods.answers("db", IMAGE) == {False}
+
+
+def test_a_role_that_patches_other_objects_lifts_no_limit(server):
+    pods = Pods(server)
+    pods.grant("get")
+    pods.grant("get,patch", "named", "role", "rolebinding", "--resource-name=db")
+    for rule in {"resources": ["pods/status", "services"], "apiGroups": [""]}, {"resources": ["pods"], "apiGroups": ["metrics.k8s.io"]}:
+        change = [{"op": "add", "path": "/rules/-", "value": {**rule, "verbs": ["patch"]}}]
+        pods.kubectl("patch", "role", f"{pods.namespace}-own", "--type=json", f"--patch={json.dumps(change)}")
+    pods.grant("watch", "last")  # the server has then read the changes, too
+    assert pods.answers("web-1", IMAGE) == {False}
+
+
+@pytest.mark.parametrize("grant", [("get,patch",), ("get,list,watch,patch",), ("*",), ("get,patch", "own", "role", "rolebinding", "--resource-name=db"),
+                                   ("update,patch", "own", "clusterrole"), ("get,patch", "own", "clusterrole", "clusterrolebinding")], ids="-".join)
+def test_an_application_with_a_role_of_its_own_keeps_its_patches(server, grant):
+    pods = Pods(server)
+    pods.grant(*grant)
+    assert pods.answers("db", IMAGE) == {True}
+
+
+def test_an_application_keeps_its_updates(server):
+    pods = Pods(server)
+    pods.grant("get,update")
+    pod = pods.request("GET", f"{pods.pods}/db")
+    pod["metadata"]["labels"]["seen"] = "yes"
+    assert server.request("PUT", f"{pods.pods}/db", pod, user=pods.user, timeout_s=60)["metadata"]["labels"]["seen"] == "yes"
+
+
+def test_a_role_in_the_input_needs_no_other_verb(server):
+    pods = Pods(server)
+    pods.grant("get,list,watch", "reader", "clusterrole", "clusterrolebinding")
+    pods.grant("patch")
+    own = pods.kubectl("get", f"role/{pods.namespace}-own", f"rolebinding/{pods.namespace}-own", "-o", "yaml")
+    pods.apply(pods.inject(f"{pods.original}\n---\n{own}".replace("kind: Deployment\nmetadata: {", f"kind: Deployment\nmetadata: {{namespace: {pods.namespace}, ")))
+    pods.grant("delete", "last")  # the server has then read the changes, too
+    assert pods.answers("db", IMAGE) == pods.answers("web-0", leader("true")) == {True}
+
+
+def test_the_policy_works_after_it_was_deleted_and_applied_again():
+    """Other policies with `params` do not, see docs/reference/inject.md."""
+    with RealServer() as real:
+        for _ in range(2):
+            real.kubectl("create", "--validate=false", "-f", POLICY)
+            pods = Pods(real)
+            pods.grant("get")
+            wait_for(lambda pods=pods: not pods.allows("db", IMAGE), "the policy to take effect", 60)
+            assert pods.allows("web-0", leader("true"))
+            real.kubectl("delete", "-f", POLICY)
+            wait_for(lambda pods=pods: pods.allows("db", IMAGE), "the policy to end", 60)
+
+
+@pytest.mark.parametrize(("name", "verbs", "wrong_answer"), [("policy_skips_readers", "get", True), ("policy_limits_own_role", "get,patch", False)])
+def test_a_broken_policy_is_noticed(server, tmp_path, name, verbs, wrong_answer):
+    mutation = REPOSITORY / f"tests/interop/mutations/{name}.mutation"
+    subprocess.run([sys.executable, REPOSITORY / "tests/sim/mutate.py", mutation, REPOSITORY / "src", tmp_path / "src"], check=True)
+    pods = without_policy(Pods(server))
+    *_, policy, binding = yaml.safe_load_all((tmp_path / "deploy" / POLICY.name).read_text())
+    policy["metadata"]["name"] = binding["metadata"]["name"] = binding["spec"]["policyName"] = pods.namespace
+    binding["spec"]["matchResources"] = {"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": pods.namespace}}}
+    server.kubectl("create", "--validate=false", "-f", "-", stdin=json.dumps({"apiVersion": "v1", "kind": "List", "items": [policy, binding]}))
+    wait_for(lambda: not pods.allows("db", IMAGE), "the broken policy to take effect", 60)
+
+    pods.grant(verbs)
+    wait_for(lambda: pods.allows("db", IMAGE) == wrong_answer, "a wrong answer", 60)
 
 
 def test_a_stateful_set_needs_no_policy_to_spare_other_pods(server):
