@@ -47,7 +47,7 @@ def test_the_token_of_a_new_account_reaches_only_the_worker_and_the_releaser(her
     web = with_neighbours()
     here.run(web)
     for output in (here.offline([web], WORKER), here.offline([web], WORKER, GOAL), step(here, [web], WORKER)[0]):
-        assert with_token(output, account_mounts=True) == LEASEHOLD_ONLY
+        assert with_token(output, account_mounts=True) == LEASEHOLD_ONLY, "the wrong containers have the token"
         assert AUTOMOUNT not in of_kind("ServiceAccount", output), "the Pods of an older template would lose their token"
 
 
@@ -69,7 +69,7 @@ def test_a_second_pass_takes_the_token_from_the_other_containers(here):
     older = here.offline([with_neighbours(**{AUTOMOUNT: True})], WORKER, GOAL)
     del pod_in(older)[AUTOMOUNT]
     output = here.offline(older)
-    assert with_token(output, account_mounts=True) == with_token(output, account_mounts=False) == LEASEHOLD_ONLY
+    assert with_token(output, account_mounts=True) == with_token(output, account_mounts=False) == LEASEHOLD_ONLY, "the wrong containers have the token"
     assert here.offline(output) == output
 
 
@@ -174,7 +174,7 @@ def adds_patch(objects, name="web-leasehold"):
                                     with_role(subject={"namespace": "shop"}, binding={"namespace": "shop"}, web=CHART)])
 def test_the_role_omits_a_patch_that_the_account_has(here, inputs):
     output = here.offline(inputs, GOAL)
-    assert not adds_patch(output)
+    assert not adds_patch(output), "two Roles allow the patch"
     assert "--label-pod=leasehold.dev/leader=true" in command_of(output)
     assert here.offline(output) == output
     assert adds_patch(here.offline([one for one in output if one["metadata"]["name"] != "own"]))
@@ -194,5 +194,5 @@ def test_the_role_keeps_its_patch_in_doubt(here, inputs):
 
 def test_the_role_keeps_its_patch_for_pods_without_the_other_role(here):
     here.run_converted(WEB, GOAL)
-    assert adds_patch(step(here, with_role(), GOAL)[0])
+    assert adds_patch(step(here, with_role(), GOAL)[0]), "the old Pods cannot set their label"
     assert adds_patch(yaml.safe_load_all(here.call(with_role(), "preflight", "app.yaml", IMAGE).stdout), "web-leasehold-preflight")

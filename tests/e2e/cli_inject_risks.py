@@ -91,7 +91,7 @@ RISKS = {
 @pytest.mark.parametrize("name", RISKS)
 def test_a_risk_refuses_only_standbys(here, name):
     inputs = RISKS[name]
-    assert said(here, inputs, STANDBYS) == (1, [name])
+    assert said(here, inputs, STANDBYS) == (1, [name]), "inject has not refused"
     assert said(here, inputs, STANDBYS, command="preflight") == (1, [name])
     assert said(here, inputs) == (0, [name])
     assert said(here, inputs, "--replicas=1") == (0, [])
@@ -159,7 +159,7 @@ FORMS = ["read_only_root", "init_container", "ephemeral"]
 def test_state_is_found_on_a_volume_that_could_be_for_scratch_files(here, form):
     paths = ["/data", "/var/lib/web", "/etc/web/data", "/opt/catalog", "/home/web/.web", "/logs-db", "/configurations" + "s" * 100]
     done = here.call(with_folders(form, paths), "inject", "app.yaml", IMAGE, STANDBYS)
-    assert (done.returncode, re.findall(r"if (\S+) holds no state, give --accept=empty-dir", done.stderr)) == (1, paths)
+    assert (done.returncode, re.findall(r"if (\S+) holds no state, give --accept=empty-dir", done.stderr)) == (1, paths), done.stderr
     assert ("volume files is an ephemeral claim" in done.stderr) == (form == "ephemeral")
     assert said(here, with_folders(form, ["/data"], name="tmp"), STANDBYS) == (1, ["empty-dir"])
 
@@ -196,7 +196,7 @@ def test_the_longer_grace_period_of_the_output_is_no_risk(here):
 
 
 def test_the_default_account_refuses_the_first_step(here):
-    assert said(here, [DEFAULT_ACCOUNT]) == (1, ["default-account"])
+    assert said(here, [DEFAULT_ACCOUNT]) == (1, ["default-account"]), "inject has not refused"
     assert said(here, [thing("ServiceAccount", "default"), WEB]) == (1, ["default-account"])
 
     first = converted(here, [DEFAULT_ACCOUNT], "--accept=default-account")
