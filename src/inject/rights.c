@@ -1,5 +1,4 @@
 /* The service account of the Pods, its token, and its Role. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/dns.h"
@@ -15,11 +14,6 @@ enum {
     SPARE_PODS = 10,       /* `kubectl scale` does not change the Role, so it names more Pods than the StatefulSet has */
     NAMED_PODS_MAX = 1000, /* the Role of a larger StatefulSet names none, so that it fits into an annotation of kubectl */
 };
-
-long inject_wave_of(json_t *object)
-{
-    return strtol(tree_annotation(object, SYNC_WAVE), NULL, 10);
-}
 
 /* Returns the object of an earlier pass, or adds one. It gets the labels of the workload, so that selectors and pruning find it. */
 static json_t *own_object(struct inject *j, const char *version, const char *kind, const char *name)

@@ -99,7 +99,7 @@ def test_it_reads_only_what_the_step_depends_on(here):
     here.run(WEB)
     step(here, [WEB, SERVICE, CLAIM], GOAL)
     assert [(one.resource, one.name) for one in here.server.requests if not one.is_review() and not one.is_dry_run] == [
-        ("deployments", "web"), ("pods", ""), ("services", ""), ("serviceaccounts", "web-leasehold"), ("serviceaccounts", "default"),
+        ("deployments", "web"), ("pods", ""), ("services", ""), ("serviceaccounts", "web-leasehold"),
         ("services", "web"), ("roles", "web-leasehold")]
 
 

@@ -116,7 +116,7 @@ def test_no_part_of_an_emptydir_is_mounted(field: str) -> None:
     mounts = [{"name": "scratch", "mountPath": "/etc/copy", field: "copy"}, {"name": "scratch", "mountPath": "/whole", field: ""},
               {"name": "settings", "mountPath": "/etc/settings", field: "settings"}]
     pod = printed("preflight", manifests(containers=[CONTAINER | {"volumeMounts": mounts}]))["Pod"]
-    assert re.findall(r"mountPath: (/\w.*)", pod) == ["/whole", "/etc/settings"]
+    assert re.findall(r"mountPath: (/(?!var/run/secrets)\w.*)", pod) == ["/whole", "/etc/settings"]
     assert "value: /etc/copy:/whole\n" in pod
 
 
