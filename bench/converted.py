@@ -23,7 +23,6 @@ import costs
 import peers
 import results
 from fleet import PATIENCE_S, Fleet, OursInjected, Standing, strike
-from interop.electors import Stand
 from interop.realserver import RealServer
 from measures import RETRY_S
 from support.process import name_of, tree_of, wait_for
@@ -42,11 +41,8 @@ class Pod(OursInjected):
     program: Any
     first_port: int
 
-    def command(self, stand: Stand) -> list[Any]:  # type: ignore[override]
-        """Other candidates reach it by UDP, on the port of --http."""
-        http = f"--http=127.0.0.1:{self.first_port + self.fleet.number}"
-        words = [http if str(word).startswith("--http=") else word for word in super().command(stand)]
-        return ["env", f"LEASEHOLD_UID_OF_POD=uid-of-{stand.identity}", *words]
+    def http_port(self) -> int:
+        return self.first_port + int(self.fleet.number)
 
 
 class Old(Pod):

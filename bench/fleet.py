@@ -17,6 +17,7 @@ from interop.electors import PODS, Stand, create_pod
 from interop.realserver import NAMESPACE, RESTRICTED
 from interop.stages_world import SECOND, Stint, boot_ns
 from support.process import die_with_parent, tree_of, wait_for
+from support.server import free_port
 
 PATIENCE_S = 90
 DEFAULTS = (15, 10, 2)  # lease duration, renew deadline and retry period, in seconds
@@ -232,9 +233,14 @@ class OursInjected(OursReleased):
 
     kind = "leasehold-injected"
 
+    def http_port(self) -> int:
+        """Other candidates reach it by UDP, on the same port."""
+        return free_port()
+
     def command(self, stand: Stand) -> list[Any]:
-        return by_default(self.program, "--local-lock", self.lock_of(stand.identity), "--http=127.0.0.1:0", "--drain-timeout=30s",
-                          f"--revision={self.fleet.revision}")(stand)
+        words = by_default(self.program, "--local-lock", self.lock_of(stand.identity), f"--http=127.0.0.1:{self.http_port()}", "--drain-timeout=30s",
+                           f"--revision={self.fleet.revision}")(stand)
+        return ["env", f"LEASEHOLD_UID_OF_POD=uid-of-{stand.identity}", *words]
 
     def is_ready(self) -> bool:
         port = re.search(r"serving on port (\d+)\n", self.text())

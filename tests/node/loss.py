@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The node of the worker fails on the four sides of table.py, which runs this in namespaces of its own.
+"""The node of the worker fails, or the API server does, on the four sides of table.py, which runs this in namespaces of its own.
 
 With its default times, Kubernetes replaces the Pods of that node only after six minutes.
 """
@@ -22,6 +22,7 @@ FAILOVER_S = {LEASEHOLD: 35, DEFAULTS: 62}  # the lease and 20 s. Kubernetes its
 BRIEF_CUT_S = 120
 WATCH_S = 70  # after its return, the former leader may wait for 64 s before it retries a patch
 RETURN_S = 5
+OUTAGE_S = 60
 RELIEF_S = 45  # of failed requests, behind a stopped kubelet
 SLOW_RELIEF_S = 210  # behind one that probes, but cannot report
 
@@ -121,6 +122,21 @@ def returns(node: Node, meter: Meter, sides: list[Side]) -> None:
     on_each(meter, sides, watch)
 
 
+def outage(node: Node, meter: Meter, sides: list[Side]) -> None:
+    """The figures include the time after the outage, in which Kubernetes catches up."""
+    def watch(side: Side) -> None:
+        side.await_version("1")
+        meter.record(side, began, copies=1)
+        meter.check(side, side.client.failed_s(began.at) == 0, "requests have failed")
+
+    began = moment()
+    node.freeze()
+    time.sleep(OUTAGE_S)
+    node.thaw()
+    time.sleep(WATCH_S)
+    on_each(meter, sides, watch)
+
+
 def lose_kubelet(meter: Meter, sides: list[Side], strike: Callable[[], None], relief_s: float) -> None:
     """The containers keep running, and the kubelet does not return. So a plain Deployment ends with two copies."""
     def watch(side: Side) -> None:
@@ -143,7 +159,7 @@ def unheard(node: Node, meter: Meter, sides: list[Side]) -> None:
     lose_kubelet(meter, sides, lambda: node.cut_second_kubelet("-A"), SLOW_RELIEF_S)
 
 
-EVENTS = {event.__name__: event for event in (lost, cut, kubelet, unheard, returns)}
+EVENTS = {event.__name__: event for event in (lost, cut, kubelet, unheard, returns, outage)}
 
 
 def main() -> int:
@@ -165,7 +181,7 @@ def main() -> int:
         meter = Meter(options.json)
         await_quiet()
 
-        print(f"{time.strftime('%T')} {options.event}: the node fails", flush=True)
+        print(f"{time.strftime('%T')} {options.event}: the fault begins", flush=True)
         EVENTS[options.event](node, meter, sides)
         for side in sides:
             side.client.ended.set()

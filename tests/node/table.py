@@ -3,7 +3,7 @@
 
     tests/python tests/node/table.py BUILD LEASEHOLD --json FOLDER [--only lost,cut] [--rounds 1] [--toleration 5]
 
-The upgrades share one cluster. Then each failure of a node gets a cluster of its own, and these run side by side.
+The upgrades share one cluster. Then each other event gets a cluster of its own, and these run side by side.
 The table at the end also has the events that earlier runs have left in the folder.
 """
 import pathlib
@@ -20,6 +20,7 @@ HERE = pathlib.Path(__file__).parent
 EVENTS = {
     "lost": "the node is lost",
     "cut": "the node is cut off until its Pod is replaced",
+    "outage": "the API server hangs for 60 s",
     "kubelet": "the kubelet stops",
     "unheard": "only the kubelet is cut off",
     "rollout": "a good rollout",
@@ -31,7 +32,7 @@ EVENTS = {
     conversion.SECOND: "the second step",
 }
 CHOICES = (*(event for event in EVENTS if event not in conversion.EVENTS), "conversion")
-USUAL = "lost,cut,rollout,exits,unready,overload"
+USUAL = "lost,cut,outage,rollout,exits,unready,overload"
 
 
 def run_together(commands: list[list[object]]) -> bool:
