@@ -248,8 +248,8 @@ class Place:
         """The first is that of the container's command. All others of the container end with it."""
         def running() -> list[int]:
             status = self.get("api/v1", f"pods/{pod}")["status"]
-            its = next(one for one in status["containerStatuses"] + status.get("initContainerStatuses", []) if one["name"] == container)
             try:
+                its = next(one for one in status["containerStatuses"] + status.get("initContainerStatuses", []) if one["name"] == container)
                 return tree_of(int((CONTAINERS / its["containerID"].split("//")[1] / "init.pid").read_text()))
             except (KeyError, FileNotFoundError):  # the status lags behind
                 return []
