@@ -109,7 +109,8 @@ void inject_pass_pre_stop(struct inject *j)
         tree_remove(env, HOOK_VARIABLE);
     if (!text && has_effect(hook))
         inject_warn(j, INJECT_LOSS,
-                    "handovers and outages skip the preStop hook, since it is too long or names a port that its container lacks");
+                    "handovers and outages skip the preStop hook, since it is too long or names a port that its container lacks: move its "
+                    "command to a script, or write the port's number");
     if (!text)
         return;
 
