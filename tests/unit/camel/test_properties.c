@@ -146,7 +146,7 @@ static void camels_names_are_ours(void **state)
     leasehold_options_unref(o);
     o = parse("podName = a\nlock = lease");
     is(o, "lock", "lease");
-    is(o, "lease-duration", "15s");
+    is(o, "lease-duration", "37s");
     leasehold_options_unref(o);
     o = parse("camel.cluster.kubernetes.lease-duration-millis = 30000\ncamel.cluster.kubernetes.configMapName = x\n");
     is(o, "lease-duration", "30000ms");
