@@ -125,7 +125,7 @@ class PythonClient(unittest.TestCase):
             self.assertEqual(one.stdout.readline(), "leads\n")
             ours = subprocess.Popen([LEASEHOLD, "run", "g", "--kubeconfig", dev.kubeconfig, "--lock", "configmap", "--lock-name", "lock", "--", "echo", "works"],
                                     stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, preexec_fn=die_with_parent)
-            self.assertIn("control-plane.alpha.kubernetes.io/leader", next(line for line in ours.stderr if "--drain-timeout" not in line))
+            self.assertIn("control-plane.alpha.kubernetes.io/leader", next(line for line in ours.stderr if "its drain timeout" not in line))
             ours.terminate()
             self.assertEqual(ours.communicate(timeout=PATIENCE_S)[0], "", "it worked beside the other elector")
             with urllib.request.urlopen(dev.url + "/api/v1/namespaces/default/configmaps/lock", timeout=PATIENCE_S) as answer:
