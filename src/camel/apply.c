@@ -252,8 +252,8 @@ static int apply_common_server(struct reading *r)
     return error;
 }
 
-/* `password` belongs to `server` in the same file: either both are ours, or both are the application's. But a writer who knows the prefix
- * would have given it to our password. Camel's `oauthToken` has no such prefix. */
+/* `password` belongs to `server` in the same file: either both are ours, or both are the application's. But if the file uses the prefix,
+ * our password would have it, too. Camel's `oauthToken` has no such prefix. */
 static bool belongs_to_server(const struct reading *r, const struct key *credential)
 {
     bool is_applications = r->keys.uses_prefix || r->has_two_servers;

@@ -2,7 +2,7 @@
  * has shown itself, our work must not rely on more than it has (docs/reference/deadlines.md, "Beside another elector"). */
 #include "election/internal.h"
 
-/* An elector writes a new renew time with each record. An operator who only replaces the holder or the mark does not. */
+/* An elector writes a new renew time with each record. A manual edit of only the holder or the mark keeps the old one. */
 static bool is_of_other_elector(const struct election *e, const struct record *r, const struct record_version *version)
 {
     bool has_foreign_holder = r->kind == RECORD_HELD && !record_has_valid_mark(r);

@@ -89,7 +89,7 @@ void keeper_background_on_kill(struct keeper *k)
 }
 
 /* A job may send TERM to its own filter, and exit at once. A filter without a handler was not counted, since it was dying. One with a
- * handler cleans up first, and may then raise the signal again, as `timeout` and bash do. The kernel does not tell who has sent it. */
+ * handler cleans up first, and may then raise the signal again, as `timeout` and bash do. The kernel does not report the sender. */
 static bool job_may_have_sent_term(struct keeper *k, const struct tree_process *filter)
 {
     bool is_soon = clock_boot_ns() < k->term.stop.ended_at + k->options->stop_timeout_ns;
