@@ -35,7 +35,7 @@ def real_now():
 
 
 class Board(ctypes.Structure):
-    _fields_ = (("now", ctypes.c_int64), ("signals_handled", ctypes.c_int64), ("visits", ctypes.c_int64))
+    _fields_ = (("now", ctypes.c_int64), ("signals_handled", ctypes.c_int64), ("visits", ctypes.c_int64), ("armings", ctypes.c_int64))
 
 
 class Puppet(contextlib.ExitStack):

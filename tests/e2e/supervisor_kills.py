@@ -286,8 +286,11 @@ def test_a_survivor_keeps_its_keeper():
         run.lead(run.now + 15 * S)
         run.send("kill")
         run.hears("out-of-reach")
+        run.settle()
+        before = run.board.armings
         run.send("deadline", run.now + 10 * S)
         run.settle()
+        assert run.board.armings == before, "the kernel's timer would kill the keeper, unless a sweep comes first"
         run.move_to(run.now + 60 * S)
         run.settle()
         assert run.lives("keeper") and "killed" not in run.heard(), "the lease is given up while the survivor works"

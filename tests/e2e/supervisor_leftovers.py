@@ -207,6 +207,7 @@ def test_a_loop_whose_task_begins_later_gets_its_signal():
     with script(f"seq 9 | while read name; do : >ready; {AFTER_NEXT}; {RUN}; done; :") as run:
         run.send("handover")
         await_end_of_cmd(run)
+        pass_real_time(run)  # otherwise the first look can find the task
         begin_next_step(run)
         run.wait("the signal", lambda: signals(run))
         assert_saves(run, "TERM", "stopped")

@@ -50,7 +50,8 @@ static int test_fd;
 static struct {
     _Atomic int64_t now_ns;
     _Atomic int64_t signals_handled;
-    _Atomic int64_t visits; /* calls of tree_visit(), each of which scans /proc */
+    _Atomic int64_t visits;  /* calls of tree_visit(), each of which scans /proc */
+    _Atomic int64_t armings; /* of the kernel's timer */
 } *board;
 
 /* The keeper's timers, in virtual time. 0: not armed. */
@@ -101,6 +102,7 @@ WRAP(int, timer_settime, (timer_t timer, int flags, const struct itimerspec *spe
 
     kill_timer = timer;
     kill_timer_ns = time_of(spec);
+    board->armings += kill_timer_ns != 0;
     is_keeper = is_keeper || kill_timer_ns != 0;
     follow_clock();
     return 0;
