@@ -259,8 +259,8 @@ static void check_stop(struct version *v)
     if (is_long && !is_chosen)
         add(v, RISK_LONG_STOP, "",
             json_sprintf("in an API outage the worker is killed after at most %ds, although it may need %s to stop: give "
-                         "--stop-timeout with the time that it needs, which also lengthens the failover from a lost node; if it may be "
-                         "killed then",
+                         "--stop-timeout with the time that it needs, which also lengthens the failover from a lost node; if such a kill "
+                         "loses no data",
                          INJECT_LONG_STOP_S, drain));
 }
 

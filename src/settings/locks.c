@@ -140,7 +140,7 @@ static void explain_former(const struct lock_address *a, const char *group, char
     snprintf(ret, MESSAGE_MAX,
              "this group has used another lock than the settings name, so no candidate with these settings campaigns: set lock=%.9s, "
              "namespace=%.63s and lock-name=%.253s to stay there; or stop all candidates, and delete %.30s%.253s "
-             "(docs/reference/camel.md#the-lock-of-an-earlier-release)",
+             "(docs/reference/camel.md#a-group-that-has-used-another-lock)",
              a->dialect->name, a->namespace_, a->name, is_shared ? "its key leasehold.term." : "that Lease", is_shared ? group : "");
 }
 
