@@ -290,3 +290,10 @@ bool options_try_election(const leasehold_options *o, struct election_settings *
     char ignored[MESSAGE_MAX];
     return read_election(o, false, ret, ignored) == 0;
 }
+
+bool options_try_library_election(const leasehold_options *o, struct election_settings *ret)
+{
+    leasehold_options of_library = *o;
+    stop_time_reserve_for_library(&of_library);
+    return options_try_election(&of_library, ret);
+}

@@ -8,16 +8,13 @@
 
 #include "base/nearest.h"
 #include "base/words.h"
-#include "settings/stop_time.h"
 
 /* Derives the lease that a library has with these settings. */
 static void derive_lease(leasehold_options *o)
 {
     struct election_settings s;
-    leasehold_options of_library = *o;
-    stop_time_reserve_for_library(&of_library);
     o->lease_duration[0] = '\0';
-    if (options_try_election(&of_library, &s))
+    if (options_try_library_election(o, &s))
         setting_duration_text(s.lease_duration_ns, o->lease_duration);
 }
 

@@ -286,6 +286,8 @@ int64_t options_foreign_lease(const leasehold_options *o);
 int options_election(const leasehold_options *o, struct election_settings *ret, char message[MESSAGE_MAX]);
 /* The same without a message, whose advice can need a long search. Returns whether the durations are valid. */
 bool options_try_election(const leasehold_options *o, struct election_settings *ret);
+/* The same for a library whose work runs in its own process. */
+bool options_try_library_election(const leasehold_options *o, struct election_settings *ret);
 
 /* Returns true if Kubernetes accepts `name` as the name of an object, that is a DNS subdomain (RFC 1123): lower case letters, digits, '-'
  * and '.', at most 253 bytes. Else returns false and a message. In this message, `what` says which name is wrong, for example "group". */
