@@ -3,6 +3,7 @@
 The namespace enforces the Pod Security level `restricted`. Only the application's image names its user, who is not that of Leasehold's image.
 """
 import json
+from collections.abc import Iterator
 
 from application import NAME, Application, injected
 from place import Object, Place, accept, ensure, now
@@ -120,7 +121,8 @@ def life(place: Place, kind: str) -> None:
     app.ensure_never_two()
 
 
-def applied_deployment(place: Place) -> None:
+def applied_deployment(place: Place) -> Iterator[None]:
+    yield  # the old Pods stay only if the kubelet reports a failed trial in time
     life(place, "Deployment")
 
 

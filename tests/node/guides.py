@@ -1,4 +1,6 @@
 """The commands of docs/inject.md and operating.md, and the output that these pages show (`make node-test ONLY=guides`)."""
+from collections.abc import Iterator
+
 from application import Application, is_ready
 from interop.realserver import REPOSITORY
 from page import PATIENCE_S, Page
@@ -48,7 +50,7 @@ def play_drill(page: Page) -> None:
     ensure(restarts == {name: "2" if name in former else "1" for name in names}, done.stdout)
 
 
-def guides(place: Place) -> None:
+def guides(place: Place) -> Iterator[None]:
     inject, operating = Page(place, "docs/inject.md"), Page(place, "docs/operating.md")
     kubernetes, troubleshooting = Page(place, "docs/reference/kubernetes.md"), Page(place, "docs/troubleshooting.md")
     inject.write("app.yaml", inject.fences("Check first", "yaml")[0], place.add_stamps)
@@ -78,6 +80,7 @@ def guides(place: Place) -> None:
     operating.play("A good rollout", "good")
     await_only_ready_pods(place, 3)
 
+    yield  # the old Pods stay only if the kubelet reports the failed trial in time
     good = place.names()
     operating.replace("app.yaml", "reports-worker:1.1", "reports-worker:1.2")
     broken, pods, status, undo = operating.fences("A broken rollout", "sh")

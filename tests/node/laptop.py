@@ -85,9 +85,9 @@ def is_open(port: int | None) -> bool:
         return probe.connect_ex(("127.0.0.1", port)) == 0
 
 
-def laptop_guides(place: Place) -> None:
+def laptop_guides(place: Place) -> Iterator[None]:
     laptop = Laptop(place)
-    guides(place)
+    yield from guides(place)
     for words in "preflight --live app.yaml", "inject --live app.yaml", "status reports", "transfer reports":
         ensure(any(f"{STATIC} {words}" in call for call in laptop.calls()), f"`{words}` has not used the wrapper")
     laptop.await_cleanup()

@@ -55,7 +55,7 @@ from prometheus_server import Prometheus
 from redis_life import redis_life
 from serving import serving
 from spring import spring_kotlin_without_history, spring_life
-from story import Played, Story
+from story import Played, Story, go_on_together
 from support.process import stat_of, wait_for
 from webhook import hung_webhook, invalid_label
 
@@ -389,8 +389,9 @@ def play(node: Node, stories: list[Played], outage_s: float) -> None:
     node.start_proxy()
     with concurrent.futures.ThreadPoolExecutor(AT_ONCE) as pool:
         list(pool.map(Played.go_on, stories))
-    print(f"all stories have ended, or wait for a fault of the API server ({time.monotonic() - began:.0f} s)", flush=True)
+    print(f"all stories have ended, or wait for a fault or a quiet node ({time.monotonic() - began:.0f} s)", flush=True)
 
+    go_on_together(named(stories, "guides", "laptop_guides", "applied_deployment"))
     for story in named(stories, "stopped_kubelet", "cut_off_kubelet"):
         story.go_on()
     if paused := named(stories, "chart_hang"):
