@@ -191,7 +191,9 @@ def test_the_way_back_from_a_failed_second_step(kubelet: Kubelet, shell: str) ->
     assert "annotated" in reader.must(reader.follow("reference/inject.md", "desired-replicas-")).stdout
     with kubelet.ending_pods(reader.namespace):
         wait_for(lambda: all(map(can_start, reader.items("Pod"))), "the end of the new Pods", PATIENCE_S, 0.1)
-    reader.must(reader.follow("reference/inject.md", "desired-replicas-"))
+    again = reader.follow("reference/inject.md", "desired-replicas-")
+    has_finished_meanwhile = "(NotFound): replicasets" in again.stderr  # the controller then deletes the failed ReplicaSet
+    assert again.returncode == 0 or has_finished_meanwhile, reader.story()
     reader.settle()
     assert len(reader.pods()) == 1, reader.story()
 
