@@ -127,9 +127,10 @@ def service(replicas: int, place: Place) -> Iterator[None]:
 
 def stop_server(node: Node, services: list[Played]) -> None:
     go_on_together(services)
-    node.freeze()
-    time.sleep(OUTAGE_S)
-    node.thaw()
+    with node.without_controllers():
+        node.freeze()
+        time.sleep(OUTAGE_S)
+        node.thaw()
     go_on_together(services)
 
 

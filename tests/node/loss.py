@@ -130,9 +130,10 @@ def outage(node: Node, meter: Meter, sides: list[Side]) -> None:
         meter.check(side, side.client.failed_s(began.at) == 0, "requests have failed")
 
     began = moment()
-    node.freeze()
-    time.sleep(OUTAGE_S)
-    node.thaw()
+    with node.without_controllers():
+        node.freeze()
+        time.sleep(OUTAGE_S)
+        node.thaw()
     time.sleep(WATCH_S)
     on_each(meter, sides, watch)
 

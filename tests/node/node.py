@@ -2,12 +2,14 @@
 
 It must run in namespaces of its own, see run.py. Nothing outside reaches it, and it reaches nothing outside.
 """
+import contextlib
 import json
 import os
 import pathlib
 import signal
 import subprocess
 import time
+from collections.abc import Iterator
 from typing import Any
 
 import images
@@ -199,6 +201,16 @@ class Node(RealServer):
     def kill_component(self, name: str) -> None:
         self.processes[name].send_signal(signal.SIGKILL)
         self.processes[name].wait()
+
+    @contextlib.contextmanager
+    def without_controllers(self) -> Iterator[None]:
+        """For an outage that is longer than a node's grace period. A real controller manager then exits, since it loses its own Lease.
+
+        This one has no Lease. If it reached the server before the kubelet, it would take all Pods out of their Services.
+        """
+        self.kill_component("kube-controller-manager")
+        yield
+        self.launch_component("kube-controller-manager")
 
     def restart_clients(self) -> None:
         """After an outage they would back off for a minute or two. The Pods go on."""

@@ -326,12 +326,13 @@ def restart(node: Node, story: Played) -> None:
 def outage(node: Node, paused: list[Played], services: list[Played], outage_s: float) -> None:
     """Plays the stories from their first pause to their end. `services` are those of defaults.py, which pause before and during the outage."""
     go_on_together(services)
-    node.kill()
-    away = now()
-    time.sleep(outage_s / 2)
-    go_on_together(paused)
-    time.sleep(max(0.0, away + outage_s - now()))
-    node.start()
+    with node.without_controllers():
+        node.kill()
+        away = now()
+        time.sleep(outage_s / 2)
+        go_on_together(paused)
+        time.sleep(max(0.0, away + outage_s - now()))
+        node.start()
     print(f"the API server was away for {now() - away:.0f} s", flush=True)
     go_on_together(services)  # a kubelet that restarts takes each Pod out of its Service
     node.restart_clients()
