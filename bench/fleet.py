@@ -5,7 +5,6 @@ For the benchmarks. What one is called and how it is started: the classes in the
 import bisect
 import json
 import random
-import re
 import signal
 import subprocess
 import time
@@ -238,16 +237,14 @@ class OursInjected(OursReleased):
         return free_port()
 
     def command(self, stand: Stand) -> list[Any]:
-        words = by_default(self.program, "--local-lock", self.lock_of(stand.identity), f"--http=127.0.0.1:{self.http_port()}", "--drain-timeout=30s",
+        self.probed_port = self.http_port()
+        words = by_default(self.program, "--local-lock", self.lock_of(stand.identity), f"--http=127.0.0.1:{self.probed_port}", "--drain-timeout=30s",
                            f"--revision={self.fleet.revision}")(stand)
         return ["env", f"LEASEHOLD_UID_OF_POD=uid-of-{stand.identity}", *words]
 
     def is_ready(self) -> bool:
-        port = re.search(r"serving on port (\d+)\n", self.text())
-        if not port:
-            return False
         try:
-            with urllib.request.urlopen(f"http://127.0.0.1:{port[1]}/readyz", timeout=1):
+            with urllib.request.urlopen(f"http://127.0.0.1:{self.probed_port}/readyz", timeout=1):
                 return True
         except OSError:
             return False
