@@ -16,6 +16,7 @@ WORKER = "exec stamper /data/$(hostname) --setuid 1000 --ignore-term --children 
 
 def injected(place: Place) -> list[Object]:
     container = {"name": NAME, "image": "any-image:1.0", "command": ["sh", "-c", WORKER], "volumeMounts": [{"name": "data", "mountPath": "/data"}],
+                 "resources": {"requests": {"cpu": "50m"}},  # without a request, the other stories can delay the kill beyond the lease
                  "securityContext": {"capabilities": {"drop": ["ALL"], "add": ["SETUID", "SETGID"]}}}
     pod = {"terminationGracePeriodSeconds": 1, "containers": [container], "volumes": [{"name": "data", "hostPath": {"path": str(place.data)}}]}
     deployment = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": NAME},
