@@ -127,10 +127,7 @@ def service(replicas: int, place: Place) -> Iterator[None]:
 
 def stop_server(node: Node, services: list[Played]) -> None:
     go_on_together(services)
-    with node.without_controllers():
-        node.freeze()
-        time.sleep(OUTAGE_S)
-        node.thaw()
+    node.hang(OUTAGE_S)
     go_on_together(services)
 
 

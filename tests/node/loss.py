@@ -130,10 +130,7 @@ def outage(node: Node, meter: Meter, sides: list[Side]) -> None:
         meter.check(side, side.client.failed_s(began.at) == 0, "requests have failed")
 
     began = moment()
-    with node.without_controllers():
-        node.freeze()
-        time.sleep(OUTAGE_S)
-        node.thaw()
+    node.hang(OUTAGE_S)
     time.sleep(WATCH_S)
     on_each(meter, sides, watch)
 

@@ -212,6 +212,13 @@ class Node(RealServer):
         yield
         self.launch_component("kube-controller-manager")
 
+    def hang(self, seconds: float) -> None:
+        """The API server keeps its connections, and answers nothing."""
+        with self.without_controllers():
+            self.freeze()
+            time.sleep(seconds)
+            self.thaw()
+
     def restart_clients(self) -> None:
         """After an outage they would back off for a minute or two. The Pods go on."""
         for name in CLIENTS:
