@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """What happens to the leader's Pod, and how long nobody works then (`make node-faults`).
 
-    tests/python tests/node/run.py tests/node/faults.py BUILD LEASEHOLD [--only "evicted,killed"] [--rounds N]
+    tests/python tests/node/run.py tests/python tests/node/faults.py BUILD LEASEHOLD [--only "evicted,killed"] [--rounds N]
 
 The faults happen one after the other, since starting and ending Pods keeps a small node busy.
 """

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """How long no worker runs in a rollout, and how long a Pod starts: Leasehold beside client-go (`make node-handover`).
 
-    tests/python tests/node/run.py tests/node/handover.py BUILD LEASEHOLD [--old LEASEHOLD] [--rounds N]
+    tests/python tests/node/run.py tests/python tests/node/handover.py BUILD LEASEHOLD [--old LEASEHOLD] [--rounds N]
 
 The Deployments take turns, so the node is quiet but for the rollout that is measured.
 """

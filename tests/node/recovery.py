@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Failed requests after an outage of the API server that stops the worker, beside those with a Pod that stays ready.
 
-    tests/python tests/node/run.py tests/node/recovery.py BUILD LEASEHOLD [--rounds N]
+    tests/python tests/node/run.py tests/python tests/node/recovery.py BUILD LEASEHOLD [--rounds N]
 
 All Deployments share the node, so each outage hits them alike.
 """
