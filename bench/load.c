@@ -7,7 +7,6 @@
  * token. Each client and each watcher has a connection of its own, HTTP/1.1. */
 #include <curl/curl.h>
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,7 +22,7 @@ enum { ANSWER_MAX = 65536, WRITES_MAX = 1000000, PATIENCE_MS = 60000, EVENTS_A_T
 static const char *url, *authority;
 static struct curl_slist *headers;
 
-static void __attribute__((noreturn)) fail(const char *what, const char *why)
+[[noreturn]] static void fail(const char *what, const char *why)
 {
     fprintf(stderr, "load: %s: %s\n", what, why);
     exit(1);
@@ -150,28 +149,23 @@ static struct crowd {
 } crowd;
 
 /* One event a write and a line an event: so many have it as there were ends of lines. */
-static size_t count_events(char *data, size_t one, size_t size, void *user)
+static size_t count_events(char *data, size_t one, size_t size, void *)
 {
-    (void)user;
     for (const char *at = data; (at = memchr(at, '\n', size - (size_t)(at - data))); at++)
         crowd.told++;
     return one * size;
 }
 
-static int on_socket(CURL *c, curl_socket_t fd, int what, void *user, void *known)
+static int on_socket(CURL *, curl_socket_t fd, int what, void *, void *known)
 {
-    (void)c;
-    (void)user;
     struct epoll_event event = { .events = (what & CURL_POLL_IN ? EPOLLIN : 0U) | (what & CURL_POLL_OUT ? EPOLLOUT : 0U), .data.fd = fd };
     epoll_ctl(crowd.epoll, what == CURL_POLL_REMOVE ? EPOLL_CTL_DEL : known ? EPOLL_CTL_MOD : EPOLL_CTL_ADD, fd, &event);
     curl_multi_assign(crowd.multi, fd, what == CURL_POLL_REMOVE ? NULL : &crowd);
     return 0;
 }
 
-static int on_timer(CURLM *multi, long timeout_ms, void *user)
+static int on_timer(CURLM *, long timeout_ms, void *)
 {
-    (void)multi;
-    (void)user;
     crowd.timer_ms = timeout_ms < 0 ? -1 : now_ms() + (double)timeout_ms;
     return 0;
 }

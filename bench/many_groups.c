@@ -21,7 +21,7 @@ struct candidate {
     leasehold_group **groups;
 };
 
-static void __attribute__((noreturn)) fail(const char *what, const char *sentence)
+[[noreturn]] static void fail(const char *what, const char *sentence)
 {
     fprintf(stderr, "many_groups: %s: %s\n", what, sentence);
     exit(1);

@@ -26,7 +26,7 @@ static size_t count;
 static unsigned stop_ms;
 static atomic_size_t started, stopping;
 
-static void __attribute__((noreturn)) fail(const char *sentence)
+[[noreturn]] static void fail(const char *sentence)
 {
     fprintf(stderr, "many_views: %s\n", sentence);
     exit(1);
@@ -46,11 +46,9 @@ static uint64_t boot_ns(void)
     return (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
 }
 
-static void on_leadership(void *user, leasehold_view *v, const char *leader, bool local)
+static void on_leadership(void *user, leasehold_view *, const char *, bool local)
 {
     struct shard *s = user;
-    (void)v;
-    (void)leader;
     if (local == s->works || s->called_ns != 0)
         return;
     s->works = local;

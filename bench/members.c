@@ -25,10 +25,8 @@ struct shape {
 
 static size_t allocated, most_allocated;
 
-static void *resize(void *user, void *memory, size_t old_size, size_t size)
+static void *resize(void *, void *memory, size_t, size_t size)
 {
-    (void)user;
-    (void)old_size;
     enum { HEADER = 8 }; /* of malloc(3), in front of each piece */
     allocated -= memory ? malloc_usable_size(memory) + HEADER : 0;
     void *moved = NULL;
@@ -142,7 +140,7 @@ static int run(const struct shape *shape)
 {
     const struct membership_memory memory = { resize, NULL };
     struct membership m;
-    struct watch_decoder decoder = { 0 };
+    struct watch_decoder decoder = {};
     struct reader reader = { .told = NULL };
     allocated = most_allocated = 0;
     membership_init(&m, &memory, MEMBERSHIP_ALL);

@@ -101,7 +101,7 @@ class Mutant:
 
 NO_CODE = re.compile(r"""/\*.*?\*/|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|^#(?:\\\n|[^\n])*""", re.DOTALL | re.MULTILINE)
 # These two rely on clang-format. A statement is a call or an assignment at the beginning of a line, and no assertion.
-STATEMENT = re.compile(r"(?:[;{}):]|\belse)\s*\n +(?!BUG|_Static_assert)(?=[*(]*\w+(?:[(\[.]|->|\+\+|--| [-+*|&]?= ))")
+STATEMENT = re.compile(r"(?:[;{}):]|\belse)\s*\n +(?!BUG|static_assert)(?=[*(]*\w+(?:[(\[.]|->|\+\+|--| [-+*|&]?= ))")
 CONDITION = re.compile(r"\bif \(|\breturn |\bbool \w+ = ")
 
 

@@ -217,7 +217,7 @@ static void print_path(const struct model_settings *set, const struct model_resu
 
 int main(int argc, char **argv)
 {
-    struct run run = { 0 };
+    struct run run = {};
     if (argc == 2 && strcmp(argv[1], "--help") == 0) {
         fputs(usage, stdout);
         return 0;

@@ -10,7 +10,7 @@
 
 enum { FIRST_SLOTS = 1 << 16 };
 enum { WORDS = sizeof(struct model_state) / 8, MASKS = (WORDS + 63) / 64 };
-_Static_assert(sizeof(struct model_state) % 8 == 0, "a state is packed by words");
+static_assert(sizeof(struct model_state) % 8 == 0, "a state is packed by words");
 
 struct node {
     uint64_t print[2];
@@ -218,7 +218,7 @@ static void walk(struct search *x)
 {
     struct model_state s;
     model_begin(x->set, &s);
-    meet(x, &s, 0, (struct model_move){ 0 }, NULL);
+    meet(x, &s, 0, (struct model_move){}, NULL);
     while (!x->result->broken && !x->no_memory && x->result->states < x->set->states_max) {
         struct waiting *w = dequeue(&x->now);
         if (!w && !x->later.head) {

@@ -31,9 +31,8 @@ static void wake(void *data)
     p->woken = true;
 }
 
-static void waiting(void *data, bool some)
+static void waiting(void *, bool some)
 {
-    (void)data;
     (void)some; /* events are read after each turn */
 }
 
@@ -543,9 +542,8 @@ static void foreign_request(struct world *w, int who, const struct election_writ
 
 /* ---- the driver ---- */
 
-static void on_neighbour(struct world *w, const struct event *e)
+static void on_neighbour(struct world *w, const struct event *)
 {
-    (void)e;
     bytes_neighbour(w, prng_index(&w->random, 1000));
     world_at(w, w->now + prng_span(&w->random, 5 * SIM_MS, 4 * SIM_S), on_neighbour, SIM_NOBODY, 0, 0);
 }

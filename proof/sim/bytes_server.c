@@ -79,9 +79,8 @@ static void on_pump(struct world *w, const struct event *e)
     call_drop(w, e->what);
 }
 
-static void on_replay(struct world *w, const struct event *e)
+static void on_replay(struct world *w, const struct event *)
 {
-    (void)e;
     w->replayed++;
     for (uint32_t i = 0; i < w->call_count; i++) {
         const struct transport_call *c = &w->call[i];
@@ -152,7 +151,7 @@ bool bytes_serve(struct world *w, struct transport_call *c, struct reply *ret)
 {
     struct target target;
     struct store_request request = { .body = c->body };
-    struct store_answer answer = { 0 };
+    struct store_answer answer = {};
     BUG_UNLESS(target_parse(c->path, &target) == 0 && target_request(&target, &request) == 0);
     bool answers = !c->stream || serve_watch(w, c, &request, &answer);
     if (!c->stream) {

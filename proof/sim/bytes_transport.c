@@ -78,9 +78,8 @@ static int start(void *transport, const struct transport_request *request, const
     return 0;
 }
 
-static void cancel(void *transport, struct transport_call *call)
+static void cancel(void *, struct transport_call *call)
 {
-    (void)transport;
     call->done = true;
 }
 

@@ -3,7 +3,6 @@
 #ifndef LEASEHOLD_SIM_CLOCKS_H
 #define LEASEHOLD_SIM_CLOCKS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/time.h"

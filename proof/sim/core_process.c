@@ -427,21 +427,18 @@ static void gone(struct world *w, int who)
         parcel_free(w, c->inbox[--c->inbox_count]);
 }
 
-static void resign(struct world *w, int who, int group, bool close, int64_t hold_off)
+static void resign(struct world *w, int who, int, bool close, int64_t hold_off)
 {
-    (void)group;
     core_post(w, who, &(struct election_event){ .kind = close ? ELECTION_CLOSE : ELECTION_RESIGN, .hold_off_ns = hold_off }, NULL, 0, 0);
 }
 
-static void work_stopped(struct world *w, int who, int group, uint64_t term)
+static void work_stopped(struct world *w, int who, int, uint64_t term)
 {
-    (void)group;
     core_post(w, who, &(struct election_event){ .kind = ELECTION_WORK_STOPPED, .term = term }, NULL, 0, 0);
 }
 
-static void work_paused(struct world *w, int who, int group, uint64_t term)
+static void work_paused(struct world *w, int who, int, uint64_t term)
 {
-    (void)group;
     core_post(w, who, &(struct election_event){ .kind = ELECTION_WORK_PAUSED, .term = term }, NULL, 0, 0);
 }
 

@@ -512,11 +512,10 @@ static void strike(struct world *w, enum menu_item item, int who)
     }
 }
 
-static void on_fault(struct world *w, const struct event *e)
+static void on_fault(struct world *w, const struct event *)
 {
     enum menu_item items[MENU_ITEMS];
     int count = 0;
-    (void)e;
     if (w->healing)
         return;
     for (int i = 0; i < MENU_ITEMS; i++)

@@ -5,7 +5,6 @@
 #ifndef LEASEHOLD_SIM_FENCED_H
 #define LEASEHOLD_SIM_FENCED_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "sim/prng.h"

@@ -165,7 +165,7 @@ static void write_value(struct lock *l, const struct election_write *write, bool
     if (write->kind == ELECTION_WRITE_CREATE) {
         new_uid(l);
         l->mark_holder[0] = '\0';
-        before.mark = (struct record_mark){ 0 };
+        before.mark = (struct record_mark){};
     }
     l->record = write->record;
     l->record.rest = 0;
@@ -234,7 +234,7 @@ static void apply_edit(struct lock *l, enum lock_edit edit, const char *ghost, s
             r->duration_ms = r->mark.duration_ms;
         break;
     case LOCK_UNMARK:
-        r->mark = (struct record_mark){ 0 };
+        r->mark = (struct record_mark){};
         l->mark_holder[0] = '\0';
         break;
     case LOCK_GARBAGE:

@@ -268,7 +268,7 @@ static int write_shrunk(struct world *w, uint64_t seed, const struct choices *c)
 static int run_all(struct world *w, const struct choices *c)
 {
     struct timespec start;
-    struct tally t = { 0 };
+    struct tally t = {};
     uint64_t first = 0;
     clock_gettime(CLOCK_MONOTONIC, &start);
     while (c->runs ? t.runs < c->runs : seconds_since(&start) < c->seconds) {

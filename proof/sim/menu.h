@@ -3,7 +3,6 @@
 #ifndef LEASEHOLD_SIM_MENU_H
 #define LEASEHOLD_SIM_MENU_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "election/settings.h"

@@ -39,9 +39,8 @@ static void on_term(struct world *w, const struct event *e)
         process_resign(w, e->who, 0, true, 0);
 }
 
-static void on_outage(struct world *w, const struct event *e)
+static void on_outage(struct world *w, const struct event *)
 {
-    (void)e;
     if (!world_chance(w, MENU_SERVER, OUTAGE_CHANCE))
         return;
     world_fault(w, SIM_NOBODY, "the server restarts", false);
@@ -103,7 +102,7 @@ static bool is_available(const struct world *w, int who)
 
 static struct census count(struct world *w)
 {
-    struct census c = { 0 };
+    struct census c = {};
     for (int i = 0; i < w->process_count; i++) {
         const struct process *p = &w->process[i];
         c.ending += p->pod == POD_ENDS && p->alive;
@@ -132,9 +131,8 @@ static void reconcile(struct world *w)
         terminate(w, c.next);
 }
 
-static void on_look(struct world *w, const struct event *e)
+static void on_look(struct world *w, const struct event *)
 {
-    (void)e;
     for (int i = 0; i < w->process_count; i++)
         if (w->process[i].pod == POD_RUNS && !w->process[i].alive)
             notice_end(w, i);
@@ -172,9 +170,8 @@ static void change(struct world *w, enum change kind)
     }
 }
 
-static void on_change(struct world *w, const struct event *e)
+static void on_change(struct world *w, const struct event *)
 {
-    (void)e;
     if (w->healing || w->process_count > PROCESSES_FOR_CHANGES)
         return;
     if (menu_strikes(&w->menu))

@@ -6,7 +6,6 @@
 #ifndef LEASEHOLD_SIM_PRNG_H
 #define LEASEHOLD_SIM_PRNG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct prng {

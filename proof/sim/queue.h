@@ -3,7 +3,6 @@
 #ifndef LEASEHOLD_SIM_QUEUE_H
 #define LEASEHOLD_SIM_QUEUE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { QUEUE_MAX = 65536 };

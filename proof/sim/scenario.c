@@ -190,9 +190,8 @@ static int do_ask(char **words)
     return 0;
 }
 
-static int do_end(char **words)
+static int do_end(char **)
 {
-    (void)words;
     world_finish(play.world);
     return 0;
 }
@@ -212,11 +211,10 @@ static void print_until(int line)
         fprintf(play.out, "%s\n", play.lines[play.printed++]);
 }
 
-static void on_line(struct world *w, const struct event *e)
+static void on_line(struct world *, const struct event *e)
 {
     int line = (int)e->what;
     char copy[LINE_SIZE], *words[WORDS_MAX];
-    (void)w;
     print_until(line);
     memcpy(copy, play.lines[line], sizeof copy);
     split(copy, words);

@@ -2,7 +2,6 @@
 #ifndef LEASEHOLD_BASE_ASCII_H
 #define LEASEHOLD_BASE_ASCII_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define ASCII_DIGITS "0123456789"

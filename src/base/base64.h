@@ -2,7 +2,6 @@
 #ifndef LEASEHOLD_BASE_BASE64_H
 #define LEASEHOLD_BASE_BASE64_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Returns base64 with padding. The caller frees it. NULL when out of memory. */

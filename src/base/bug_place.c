@@ -1,6 +1,5 @@
 #include "base/bug_place.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "base/bug.h"

@@ -2,8 +2,6 @@
 #ifndef LEASEHOLD_BASE_CONTENT_H
 #define LEASEHOLD_BASE_CONTENT_H
 
-#include <stdbool.h>
-
 enum { CONTENT_MAX = 4 << 20 }; /* a larger file is never ours; the largest is the status file of `run --slots` */
 
 /* Returns true if the caller writes such texts. */

@@ -2,8 +2,6 @@
 #ifndef LEASEHOLD_BASE_DNS_H
 #define LEASEHOLD_BASE_DNS_H
 
-#include <stdbool.h>
-
 enum { DNS_LABEL_MAX = 63, DNS_SUBDOMAIN_MAX = 253 };
 
 /* True for the name of an object: parts between dots, of lower-case letters, digits and '-', with a letter or digit at both ends. */

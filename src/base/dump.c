@@ -1,6 +1,5 @@
 #include "base/dump.h"
 
-#include <stdbool.h>
 #include <sys/resource.h>
 
 static struct rlimit allowed;

@@ -3,7 +3,6 @@
 #define LEASEHOLD_BASE_FD_H
 
 #include <errno.h>
-#include <stdbool.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 

@@ -8,9 +8,9 @@
 #include "base/openssl.h"
 #include "base/thread.h"
 
-#define NAP_NS (NS_PER_MS / 10)
-#define TURN_MAX_NS (50 * NS_PER_MS)              /* see wait_at_gate() */
-#define YIELD_MAX_NS (FORK_GATE_FORK_WAIT_NS / 2) /* see before_fork() */
+constexpr int64_t NAP_NS = NS_PER_MS / 10;
+constexpr int64_t TURN_MAX_NS = 50 * NS_PER_MS;              /* see wait_at_gate() */
+constexpr int64_t YIELD_MAX_NS = FORK_GATE_FORK_WAIT_NS / 2; /* see before_fork() */
 
 /* A thread raises `inside` and then reads `forks`. A fork raises `forks` and then reads `inside`. So at least one sees the other. */
 static atomic_int inside, forks;
@@ -18,7 +18,7 @@ static atomic_int inside, forks;
 static atomic_int waiting;
 static _Atomic int64_t turn_ends_ns;
 
-/* Where a thread is: &waiting, &inside or NULL. Not _Thread_local, whose first use may allocate memory, also in a signal handler. */
+/* Where a thread is: &waiting, &inside or NULL. Not thread_local, whose first use may allocate memory, also in a signal handler. */
 static pthread_key_t place;
 static atomic_bool is_installed;
 

@@ -10,14 +10,12 @@
 #ifndef LEASEHOLD_BASE_FORK_GATE_H
 #define LEASEHOLD_BASE_FORK_GATE_H
 
-#include <stdbool.h>
-
 #include "base/time.h"
 
 /* The longest delay of fork(). The rest of the promised second is for the scheduler. */
-#define FORK_GATE_FORK_WAIT_NS (900 * NS_PER_MS)
+constexpr int64_t FORK_GATE_FORK_WAIT_NS = 900 * NS_PER_MS;
 /* The longest wait to enter. Another fork handler may need a lock that the entering thread holds. */
-#define FORK_GATE_ENTRY_WAIT_NS (2 * NS_PER_S)
+constexpr int64_t FORK_GATE_ENTRY_WAIT_NS = 2 * NS_PER_S;
 
 struct fork_gate_pass {
     bool is_counted; /* false for a nested entry, and before fork_gate_install() */

@@ -6,7 +6,6 @@
 #ifndef LEASEHOLD_BASE_HEAP_H
 #define LEASEHOLD_BASE_HEAP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

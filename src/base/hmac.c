@@ -72,7 +72,7 @@ static void end(struct sha256 *s, uint8_t ret[HMAC_SIZE])
         length[i] = (uint8_t)(bits >> (56 - 8 * i));
     add(s, &(uint8_t){ 0x80 }, 1);
     while (s->size % BLOCK != LENGTH_AT)
-        add(s, &(uint8_t){ 0 }, 1);
+        add(s, &(uint8_t){}, 1);
     add(s, length, sizeof length);
     for (int i = 0; i < HMAC_SIZE; i++)
         ret[i] = (uint8_t)(s->state[i / 4] >> (24 - i % 4 * 8));
@@ -80,7 +80,7 @@ static void end(struct sha256 *s, uint8_t ret[HMAC_SIZE])
 
 void hmac_sha256(const void *key, size_t key_size, const void *data, size_t size, uint8_t ret[HMAC_SIZE])
 {
-    uint8_t inner[BLOCK] = { 0 }, outer[BLOCK];
+    uint8_t inner[BLOCK] = {}, outer[BLOCK];
     struct sha256 s;
     begin(&s);
     if (key_size > BLOCK) {

@@ -2,7 +2,6 @@
 #ifndef LEASEHOLD_BASE_PROC_H
 #define LEASEHOLD_BASE_PROC_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

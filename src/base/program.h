@@ -2,7 +2,6 @@
 #ifndef LEASEHOLD_BASE_PROGRAM_H
 #define LEASEHOLD_BASE_PROGRAM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/message.h"

@@ -5,7 +5,6 @@
 #define LEASEHOLD_BASE_SAFE_OPEN_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <sys/stat.h>
 
 /* Writes the folder of `path`. */

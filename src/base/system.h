@@ -3,7 +3,6 @@
 #define LEASEHOLD_BASE_SYSTEM_H
 
 #include <spawn.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

@@ -6,7 +6,7 @@
 #ifndef LEASEHOLD_BASE_TIME_H
 #define LEASEHOLD_BASE_TIME_H
 
-#include <stdbool.h>
+#include <stdckdint.h>
 #include <stdint.h>
 
 /* One reading of the three clocks, in nanoseconds.
@@ -40,7 +40,7 @@ static inline int64_t time_max(int64_t a, int64_t b)
 static inline int64_t time_sum(int64_t a, int64_t b)
 {
     int64_t sum;
-    if (__builtin_add_overflow(a, b, &sum))
+    if (ckd_add(&sum, a, b))
         return b > 0 ? INT64_MAX : INT64_MIN;
     return sum;
 }
@@ -80,7 +80,7 @@ static inline leasehold_time time_earlier(leasehold_time a, leasehold_time b)
 static inline int64_t time_from_ms(int64_t ms)
 {
     int64_t ns;
-    return __builtin_mul_overflow(ms, NS_PER_MS, &ns) ? LEASEHOLD_NEVER : ns;
+    return ckd_mul(&ns, ms, NS_PER_MS) ? LEASEHOLD_NEVER : ns;
 }
 
 #endif

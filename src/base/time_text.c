@@ -1,7 +1,7 @@
 #include "base/time_text.h"
 
 #include <inttypes.h>
-#include <stdbool.h>
+#include <stdckdint.h>
 #include <string.h>
 
 #include "base/append.h"
@@ -214,7 +214,7 @@ static bool take_number(const char **text, struct number *ret)
     *ret = (struct number){ .scale = 1 };
     const char *start = *text;
     for (; **text >= '0' && **text <= '9'; (*text)++)
-        if (__builtin_mul_overflow(ret->whole, 10, &ret->whole) || __builtin_add_overflow(ret->whole, **text - '0', &ret->whole))
+        if (ckd_mul(&ret->whole, ret->whole, 10) || ckd_add(&ret->whole, ret->whole, **text - '0'))
             return false;
     if (*text == start)
         return false;
@@ -260,8 +260,7 @@ int time_text_duration_parse(const char *text, int64_t *ret_ns, const char **ret
         int64_t whole;
         /* The fraction is below 10^9, and the largest unit is 8.64 * 10^13 ns. Their product needs 128 bits. */
         int64_t part = (int64_t)((__int128)number.fraction * unit->ns / number.scale);
-        if (__builtin_mul_overflow(number.whole, unit->ns, &whole) || __builtin_add_overflow(total, whole, &total) ||
-            __builtin_add_overflow(total, part, &total))
+        if (ckd_mul(&whole, number.whole, unit->ns) || ckd_add(&total, total, whole) || ckd_add(&total, total, part))
             return refuse("too long", ret_why);
     }
     *ret_ns = total;

@@ -5,7 +5,6 @@
 #ifndef LEASEHOLD_BASE_TIME_TEXT_H
 #define LEASEHOLD_BASE_TIME_TEXT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

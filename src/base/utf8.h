@@ -2,7 +2,6 @@
 #ifndef LEASEHOLD_BASE_UTF8_H
 #define LEASEHOLD_BASE_UTF8_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

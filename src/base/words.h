@@ -2,7 +2,6 @@
 #ifndef LEASEHOLD_BASE_WORDS_H
 #define LEASEHOLD_BASE_WORDS_H
 
-#include <stdbool.h>
 #include <string.h>
 #include <strings.h>
 

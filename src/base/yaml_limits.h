@@ -5,7 +5,6 @@
 #ifndef LEASEHOLD_BASE_YAML_LIMITS_H
 #define LEASEHOLD_BASE_YAML_LIMITS_H
 
-#include <stdbool.h>
 #include <string.h>
 #include <yaml.h>
 
@@ -62,7 +61,7 @@ static inline void yaml_limits_count(struct yaml_counts *counts, const yaml_even
 /* Reads up to the first excess, an event of the type `last`, or the end of the text. Returns false after an error of the parser. */
 static inline bool yaml_limits_check(yaml_parser_t *parser, yaml_limits_fn *excess_of, yaml_event_type_t last, struct yaml_excess *ret)
 {
-    struct yaml_counts counts = { 0 };
+    struct yaml_counts counts = {};
     yaml_event_t event;
     while (yaml_parser_parse(parser, &event)) {
         yaml_limits_count(&counts, &event);

@@ -4,7 +4,6 @@
 #ifndef LEASEHOLD_CAMEL_ENTRIES_H
 #define LEASEHOLD_CAMEL_ENTRIES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "camel/properties.h"

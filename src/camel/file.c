@@ -61,7 +61,7 @@ static int collect(struct entries *all, const char *source, const char *text, si
 
 int options_parse(leasehold_options *o, const char *source, const char *text, size_t size)
 {
-    struct entries all = { 0 };
+    struct entries all = {};
     leasehold_options *found = leasehold_options_new(), *former = leasehold_options_new();
     int error = found && former ? collect(&all, source, text, size, found) : LEASEHOLD_ERR_MEMORY;
     if (error == 0)
@@ -89,7 +89,7 @@ int leasehold_options_load(leasehold_options *o, const char *path)
 {
     if (!o || !path)
         return options_refuse(o, "path");
-    struct entries none = { 0 };
+    struct entries none = {};
     char *text = NULL;
     size_t size;
     int error = syntax_load(&none, path, &text, &size), reason = errno;

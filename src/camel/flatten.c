@@ -156,7 +156,7 @@ static int read_document(struct walk *w, yaml_parser_t *parser)
 
 static const char *excess_of(const struct yaml_counts *counts)
 {
-    _Static_assert(YAML_DEPTH_MAX == 100 && YAML_ANCHORS_MAX == 1000, "the sentences say so");
+    static_assert(YAML_DEPTH_MAX == 100 && YAML_ANCHORS_MAX == 1000, "the sentences say so");
     if (counts->depth > YAML_DEPTH_MAX)
         return "is too deep: it may have 100 levels";
     if (counts->anchors > YAML_ANCHORS_MAX)

@@ -5,7 +5,6 @@
 #ifndef LEASEHOLD_CAMEL_NAMES_H
 #define LEASEHOLD_CAMEL_NAMES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "settings/options.h"

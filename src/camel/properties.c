@@ -1,6 +1,5 @@
 #include "camel/properties.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

@@ -103,7 +103,7 @@ static void merge(struct election_last_leader *last, const struct election_last_
 
 void edit_note(struct election *e, leasehold_time now, const struct record *r, const struct record_version *version, bool edited)
 {
-    struct election_last_leader *last = &e->observed.last_leader, holder = { 0 };
+    struct election_last_leader *last = &e->observed.last_leader, holder = {};
     if (is_held_by_leasehold(r))
         holder = (struct election_last_leader){ .nonce = r->mark.nonce,
                                                 .author = version->author,
@@ -115,7 +115,7 @@ void edit_note(struct election *e, leasehold_time now, const struct record *r, c
 
     if (leader_continues(e, r, version)) {
         *last = holder;
-        e->observed.edited_until = (leasehold_time){ 0 };
+        e->observed.edited_until = (leasehold_time){};
         return;
     }
 

@@ -170,7 +170,7 @@ struct election_wait expiry_wait(const struct election *e, const struct record *
         return (struct election_wait){ .replaces_wait = true };
 
     /* 4. Nothing says how long a holder may lead: the first record has no holder or is unreadable, or a lock with heirs is missing. */
-    struct election_wait wait = { 0 };
+    struct election_wait wait = {};
     bool is_first_and_empty = r->kind == RECORD_EMPTIED && !follows_a_record(e, r) && !marked_ms(r);
     if (is_missing) {
         wait = outlive_missing_wait(e, r);

@@ -26,7 +26,7 @@ void outlive_mark(struct election *e, enum election_purpose purpose, bool may_ap
 
     /* No promise counts after the end of the term, so heirs would only make the other candidates wait longer. */
     if (purpose == ELECTION_ACQUIRE || !long_ns || (term_renews_stop(e) && !may_apply))
-        *o = (struct outlive){ 0 };
+        *o = (struct outlive){};
     else if (!may_apply)
         memcpy(o->named, o->wanted, sizeof o->named);
 
@@ -81,7 +81,7 @@ bool outlive_is_missing(const struct election *e, const struct record *r, const 
 struct election_wait outlive_missing_wait(const struct election *e, const struct record *r)
 {
     if (assumes_installation(e))
-        return (struct election_wait){ 0 };
+        return (struct election_wait){};
 
     /* A deletion ends a wait for the long lease, but not one for another elector. */
     bool follows_other_elector = e->observed.record.kind == RECORD_HELD && !record_has_valid_mark(&e->observed.record);

@@ -10,8 +10,6 @@
 #ifndef LEASEHOLD_ELECTION_OUTLIVE_H
 #define LEASEHOLD_ELECTION_OUTLIVE_H
 
-#include <stdbool.h>
-
 #include "base/time.h"
 #include "election/record.h"
 

@@ -5,7 +5,6 @@
 #ifndef LEASEHOLD_ELECTION_RECORD_H
 #define LEASEHOLD_ELECTION_RECORD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum {

@@ -2,7 +2,7 @@
 
 #include "base/time.h"
 
-#define REQUEST_LIMIT_LEAST_NS (10 * NS_PER_MS)
+constexpr int64_t REQUEST_LIMIT_LEAST_NS = 10 * NS_PER_MS;
 /* With a lease of hours, a hanging connection must not keep a group without a leader for minutes. */
 static const int64_t patience_max_ns = 10 * NS_PER_S;
 static const int64_t longest_ns = 86400 * NS_PER_S;

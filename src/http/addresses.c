@@ -1,6 +1,5 @@
 #include "http/addresses.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -46,7 +45,7 @@ void addresses_choose(struct addresses *list, const char *address)
 
 void addresses_keep(struct addresses *list, const char *address)
 {
-    struct addresses sorted = { 0 };
+    struct addresses sorted = {};
     if (index_of(list, address) == list->count)
         return;
 

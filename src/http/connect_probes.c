@@ -32,13 +32,12 @@ void http_connect_probes_close(struct http_connect_probes *probes)
     loop_timer_set(probes->transport->loop, &probes->timer, LEASEHOLD_NEVER);
 }
 
-static void on_connect_probe(void *user, uint32_t events, leasehold_time now)
+static void on_connect_probe(void *user, uint32_t, leasehold_time now)
 {
     struct http_connect_probe *probe = user;
     struct http_connect_probes *probes = probe->connect_probes;
     int error = 0;
     socklen_t size = sizeof error;
-    (void)events;
     if (getsockopt(probe->fd, SOL_SOCKET, SO_ERROR, &error, &size) != 0 || error != 0) {
         close_connect_probe(probes, probe);
         return;

@@ -6,7 +6,6 @@
 #ifndef LEASEHOLD_HTTP_RESOLVER_H
 #define LEASEHOLD_HTTP_RESOLVER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -16,9 +15,9 @@
 #include "io/loop.h"
 
 /* After this time a name is resolved again. Until there is a new result, the old addresses are used. */
-#define RESOLVER_AGE_NS (60 * NS_PER_S)
+constexpr int64_t RESOLVER_AGE_NS = 60 * NS_PER_S;
 /* If no connection to the addresses was possible, or the name could not be resolved, it is resolved again after this time. */
-#define RESOLVER_RETRY_NS (500 * NS_PER_MS)
+constexpr int64_t RESOLVER_RETRY_NS = 500 * NS_PER_MS;
 
 struct resolver;
 typedef void resolver_fn(void *user); /* called when there are new addresses, or a reason why there are none */

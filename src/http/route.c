@@ -10,7 +10,7 @@
 #include "http/internal.h"
 #include "leasehold/errors.h"
 
-#define FIRST_ROUTE_NS (2 * NS_PER_S) /* longest time to connect while another route can be tried */
+constexpr int64_t FIRST_ROUTE_NS = 2 * NS_PER_S; /* longest time to connect while another route can be tried */
 
 static bool is_address(const char *host)
 {

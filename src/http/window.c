@@ -21,7 +21,7 @@ static struct window after_answer(struct window w, struct window_sample sample)
 struct window window_step(struct window w, enum window_event event, struct window_sample sample)
 {
     if (sample.now_ns >= w.closes_ns)
-        w = (struct window){ 0 };
+        w = (struct window){};
     if (event == WINDOW_SERVED)
         return after_answer(w, sample);
 

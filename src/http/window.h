@@ -11,10 +11,10 @@ enum {
     WINDOW_URGENT_MAX = 8,  /* with TLS, our own delays widen it up to this size */
     WINDOW_EXTRA_MAX = HTTP_LATE_CONNECTIONS_MAX - HTTP_LOCK_CONNECTIONS_MAX,
 };
-#define WINDOW_QUEUE_NS NS_PER_S        /* all requests of the queue should be answered within this time */
-#define WINDOW_KEEP_NS (10 * NS_PER_S)  /* the window closes if half of it was enough for this long */
-#define WINDOW_PAUSE_NS (2 * NS_PER_S)  /* it does not grow for this long after a connection could not be opened */
-#define WINDOW_URGENT_NS (4 * NS_PER_S) /* with TLS, our own delays count only for a request that was queued this long */
+#define WINDOW_QUEUE_NS NS_PER_S                   /* all requests of the queue should be answered within this time */
+constexpr int64_t WINDOW_KEEP_NS = 10 * NS_PER_S;  /* the window closes if half of it was enough for this long */
+constexpr int64_t WINDOW_PAUSE_NS = 2 * NS_PER_S;  /* it does not grow for this long after a connection could not be opened */
+constexpr int64_t WINDOW_URGENT_NS = 4 * NS_PER_S; /* with TLS, our own delays count only for a request that was queued this long */
 
 struct window {
     unsigned extra;    /* requests in flight beyond HTTP_LOCK_CONNECTIONS_MAX */

@@ -94,7 +94,7 @@ static void finish(struct httpd_connection *c)
 {
     size_t unread = evbuffer_get_length(bufferevent_get_input(c->stream));
     c->streaming = false;
-    c->began = (struct timeval){ 0 };
+    c->began = (struct timeval){};
     forget_request(c);
     if (!c->keep_alive || (c->peer_done && unread == 0)) {
         c->state = LINGERING;

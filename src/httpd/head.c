@@ -78,7 +78,7 @@ static enum httpd_head_outcome parse_header(char *line, struct httpd_head *ret)
 
 enum httpd_head_outcome httpd_head_parse(char *text, struct httpd_head *ret)
 {
-    _Static_assert(HTTPD_HEADERS_MAX == sizeof ret->headers / sizeof ret->headers[0], "one limit, one size");
+    static_assert(HTTPD_HEADERS_MAX == sizeof ret->headers / sizeof ret->headers[0], "one limit, one size");
     bool first = true;
 
     ret->header_count = 0;

@@ -71,14 +71,12 @@ static bool make_room(struct httpd *h)
     return true;
 }
 
-static void on_accept(struct evconnlistener *listener, evutil_socket_t fd, struct sockaddr *address, int size, void *user)
+static void on_accept(struct evconnlistener *, evutil_socket_t fd, struct sockaddr *address, int, void *user)
 {
     static const char full[] = "HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nRetry-After: 1\r\n"
                                "Content-Type: text/plain\r\nContent-Length: 23\r\n\r\ntoo many connections.\r\n";
     struct httpd *h = user;
     int on = 1;
-    (void)listener;
-    (void)size;
 
     if (!make_room(h)) {
         (void)!write(fd, full, sizeof full - 1);
@@ -108,11 +106,9 @@ static void on_accept_error(struct evconnlistener *listener, void *user)
     event_add(h->resume, &pause);
 }
 
-static void on_resume(evutil_socket_t fd, short what, void *user)
+static void on_resume(evutil_socket_t, short, void *user)
 {
     struct httpd *h = user;
-    (void)fd;
-    (void)what;
     if (h->listener)
         evconnlistener_enable(h->listener);
 }

@@ -7,7 +7,6 @@
 #define LEASEHOLD_HTTPD_HTTPD_H
 
 #include <event2/event.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 enum {

@@ -250,7 +250,7 @@ static void bound_request(struct httpd_connection *c)
 {
     struct timeval now;
     if (!httpd_is_reading(c) && c->state != LINGERING) {
-        c->began = (struct timeval){ 0 };
+        c->began = (struct timeval){};
         return;
     }
     event_base_gettimeofday_cached(c->http->base, &now);
@@ -285,7 +285,7 @@ static bool advance(struct httpd_connection *c)
         bufferevent_enable(c->stream, EV_READ); /* takes effect when a step makes room */
 
     while (!c->doomed && !c->http->frozen && may_go_on(c) && step(c))
-        c->began = httpd_is_reading(c) ? c->began : (struct timeval){ 0 };
+        c->began = httpd_is_reading(c) ? c->began : (struct timeval){};
     if (!c->doomed)
         bound_request(c);
 
@@ -308,9 +308,8 @@ bool httpd_read_now(struct httpd_connection *c)
     return advance(c);
 }
 
-static void on_read(struct bufferevent *stream, void *user)
+static void on_read(struct bufferevent *, void *user)
 {
-    (void)stream;
     advance(user);
 }
 

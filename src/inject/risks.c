@@ -12,7 +12,7 @@
 
 enum { SHOWN_NAME_MAX = 64 };
 enum { REFUSALS_PER_RISK_MAX = 10 }; /* so that the list of refusals has room for all risks */
-_Static_assert(INJECT_MESSAGES_MAX / INJECT_RISKS >= REFUSALS_PER_RISK_MAX, "each risk is named");
+static_assert(INJECT_MESSAGES_MAX / INJECT_RISKS >= REFUSALS_PER_RISK_MAX, "each risk is named");
 
 static const char *const names[INJECT_RISKS] = {
     [RISK_STATEFUL_SET] = "stateful-set",

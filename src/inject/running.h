@@ -3,7 +3,6 @@
 #define LEASEHOLD_INJECT_RUNNING_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Returns the object of this kind and name, or NULL. */
 json_t *running_find(json_t *objects, const char *kind, const char *name);

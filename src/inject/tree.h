@@ -8,7 +8,6 @@
 #define LEASEHOLD_INJECT_TREE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #define TREE_VERBATIM '\xff'       /* UTF-8 never has this byte */
 #define TREE_SEPARATORS ", \t\r\n" /* of a list in an annotation, which has line breaks if it is a block of YAML */

@@ -8,7 +8,6 @@
 #include <linux/magic.h>
 #include <poll.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -264,7 +263,7 @@ static void read_claims(int fd, bool elsewhere, struct local_lock_claims *ret)
 {
     char text[TEXT_MAX] = "", expected[TEXT_MAX];
     ssize_t size = pread(fd, text, sizeof text - 1, 0);
-    *ret = (struct local_lock_claims){ 0 };
+    *ret = (struct local_lock_claims){};
     int head_size = head(fd, elsewhere, expected);
     if (size <= 0 || head_size < 0 || strncmp(text, expected, (size_t)head_size) != 0)
         return;
@@ -358,7 +357,7 @@ static int look(const char *path, bool waits, struct local_lock_claims *ret, cha
 
 int local_lock_look(const char *path, bool waits, struct local_lock_claims *ret, char message[MESSAGE_MAX])
 {
-    *ret = (struct local_lock_claims){ 0 };
+    *ret = (struct local_lock_claims){};
     int result;
     for (int pause_ms = 1; (result = look(path, waits, ret, message)) == AGAIN && waits;
          pause_ms = pause_ms < LOOK_MS ? 2 * pause_ms : LOOK_MS)
@@ -368,7 +367,7 @@ int local_lock_look(const char *path, bool waits, struct local_lock_claims *ret,
 
 static uint64_t newest_claim(const char *path)
 {
-    struct local_lock_claims claims = { 0 };
+    struct local_lock_claims claims = {};
     int fd = open_to_read(path);
     if (fd < 0)
         return 0;

@@ -12,7 +12,6 @@
 #ifndef LEASEHOLD_IO_LOCAL_LOCK_H
 #define LEASEHOLD_IO_LOCAL_LOCK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

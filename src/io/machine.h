@@ -2,8 +2,6 @@
 #ifndef LEASEHOLD_IO_MACHINE_H
 #define LEASEHOLD_IO_MACHINE_H
 
-#include <stdbool.h>
-
 enum { MACHINE_ID_SIZE = 36 };
 
 /* Reads the id of this start of the kernel, as in "3b6f…", see random(4). Returns false if /proc cannot be read. */

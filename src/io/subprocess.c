@@ -136,11 +136,10 @@ static void look(struct subprocess *subprocess, leasehold_time now)
         report(subprocess, drain(subprocess) ? end : SUBPROCESS_TOO_MUCH, code, now);
 }
 
-static void on_output(void *user, uint32_t events, leasehold_time now)
+static void on_output(void *user, uint32_t, leasehold_time now)
 {
     struct subprocess *subprocess = user;
     int got = 1;
-    (void)events;
     for (int i = 0; i < SUBPROCESS_READS_A_TURN && got > 0; i++)
         got = read_output(subprocess);
     if (got == -2) {
@@ -151,18 +150,15 @@ static void on_output(void *user, uint32_t events, leasehold_time now)
     }
 }
 
-static void on_complaint(void *user, uint32_t events, leasehold_time now)
+static void on_complaint(void *user, uint32_t, leasehold_time)
 {
     struct subprocess *subprocess = user;
-    (void)events;
-    (void)now;
     if (read_complaint(subprocess) == 0)
         close_watched(subprocess, &subprocess->err_watch, &subprocess->child.err_fd);
 }
 
-static void on_end(void *user, uint32_t events, leasehold_time now)
+static void on_end(void *user, uint32_t, leasehold_time now)
 {
-    (void)events;
     look(user, now);
 }
 

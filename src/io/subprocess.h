@@ -8,7 +8,6 @@
 #ifndef LEASEHOLD_IO_SUBPROCESS_H
 #define LEASEHOLD_IO_SUBPROCESS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "io/loop.h"

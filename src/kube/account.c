@@ -69,7 +69,7 @@ static int read_account(struct kube_config *c, const char *host, const char *por
 static int apply_overrides(struct kube_config *c, const struct kube_overrides *o, char *message)
 {
     struct kube_origin origin = { .file = "the settings", .options = o, .message = message };
-    struct kubeconfig k = { 0 };
+    struct kubeconfig k = {};
     int error = kube_replace(&k.server, c->server, NULL) == 0 && kube_override(&k, o) == 0 ? 0 : kube_fail_memory(message);
 
     bool replaces_token = k.token || k.token_file || k.username;

@@ -13,7 +13,6 @@
 #ifndef LEASEHOLD_KUBE_CERTIFICATES_H
 #define LEASEHOLD_KUBE_CERTIFICATES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "kube/config.h"

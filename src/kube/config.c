@@ -143,7 +143,7 @@ static int load_files(struct kube_config *c, const struct kube_files *files, con
 static int load_settings(struct kube_config *c, const struct kube_options *options, char *message)
 {
     static const char where[] = "the settings";
-    struct kubeconfig k = { 0 };
+    struct kubeconfig k = {};
     c->source = strdup(where);
     int error = c->source ? finish(c, where, where, &k, options, message) : kube_fail_memory(message);
     if (error == 0)

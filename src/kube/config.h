@@ -6,7 +6,6 @@
 #ifndef LEASEHOLD_KUBE_CONFIG_H
 #define LEASEHOLD_KUBE_CONFIG_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -30,7 +30,7 @@ void kube_credential_came(struct kube_credential *c, struct kube_exec_answer *an
     unsigned generation = c->generation + 1;
     kube_exec_answer_clear(&c->answer);
     c->answer = *answer;
-    *answer = (struct kube_exec_answer){ 0 };
+    *answer = (struct kube_exec_answer){};
     c->generation = generation != 0 ? generation : 1;
     c->running = c->refused = false;
     c->usable_ns = c->due_ns = LEASEHOLD_NEVER;
@@ -64,5 +64,5 @@ bool kube_credential_refused(struct kube_credential *c, unsigned generation, int
 void kube_credential_clear(struct kube_credential *c)
 {
     kube_exec_answer_clear(&c->answer);
-    *c = (struct kube_credential){ 0 };
+    *c = (struct kube_credential){};
 }

@@ -9,9 +9,9 @@
 #include "kube/exec.h"
 
 /* Least time from the start of one run to the start of the next. */
-#define KUBE_CREDENTIAL_PAUSE_NS (5 * NS_PER_S)
+constexpr int64_t KUBE_CREDENTIAL_PAUSE_NS = 5 * NS_PER_S;
 /* The plugin runs again this long before the credential expires, or when a quarter of its lifetime is left, whichever is later. */
-#define KUBE_CREDENTIAL_AHEAD_NS (60 * NS_PER_S)
+constexpr int64_t KUBE_CREDENTIAL_AHEAD_NS = 60 * NS_PER_S;
 
 enum kube_credential_state {
     KUBE_CREDENTIAL_READY = 0, /* use the credential */

@@ -5,7 +5,6 @@
 #ifndef LEASEHOLD_KUBE_EXEC_H
 #define LEASEHOLD_KUBE_EXEC_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

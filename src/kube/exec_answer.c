@@ -14,7 +14,7 @@ void kube_exec_answer_clear(struct kube_exec_answer *answer)
     kube_text_free(answer->token);
     kube_bytes_free(&answer->certificate);
     kube_bytes_free(&answer->key);
-    *answer = (struct kube_exec_answer){ 0 };
+    *answer = (struct kube_exec_answer){};
 }
 
 /* Reads a member that must be text without NULs. Returns 0 and *ret, which is NULL if the member is absent, null or empty. */
@@ -124,7 +124,7 @@ static int parse(const char *text, size_t size, json_t **ret, char reason[KUBE_E
         return *ret ? 0 : LEASEHOLD_ERR_PROTOCOL;
     }
 
-    json_error_t where = { 0 };
+    json_error_t where = {};
     *ret = json_loadb(text, size, JSON_REJECT_DUPLICATES, &where);
     if (*ret)
         return 0;
@@ -138,7 +138,7 @@ static int parse(const char *text, size_t size, json_t **ret, char reason[KUBE_E
 int kube_exec_answer_parse(const char *api_version, const char *text, size_t size, struct kube_exec_answer *ret,
                            char reason[KUBE_EXEC_REASON_MAX])
 {
-    struct kube_exec_answer answer = { 0 };
+    struct kube_exec_answer answer = {};
     json_t *root = NULL;
     int error = parse(text, size, &root, reason);
     if (error == 0)

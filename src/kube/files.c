@@ -12,7 +12,7 @@ void kube_files_free(struct kube_files *files)
         kube_bytes_free(&files->texts[i]);
     }
     free(files->all);
-    *files = (struct kube_files){ 0 };
+    *files = (struct kube_files){};
 }
 
 /* Reads one file and adds it, unless it was added before. */
@@ -87,7 +87,7 @@ static int name_all(struct kube_files *files, char *message)
 
 int kube_files_read(const struct kube_options *options, struct kube_files *ret, char message[MESSAGE_MAX])
 {
-    struct kube_files files = { 0 };
+    struct kube_files files = {};
     const char *list = kube_environment(options, "KUBECONFIG");
     const char *home = kube_environment(options, "HOME");
     bool in_pod = kube_environment(options, "KUBERNETES_SERVICE_HOST") != NULL; /* then the service account can be used instead */

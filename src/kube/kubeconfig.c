@@ -303,7 +303,7 @@ int kubeconfig_parse(const char *all, const struct kubeconfig_source *sources, s
 {
     BUG_UNLESS(count >= 1 && count <= KUBE_FILES_MAX);
     struct kubeconfig_files files = { .yaml = { .file = all, .message = message }, .all = all, .sources = sources };
-    struct kubeconfig k = { 0 };
+    struct kubeconfig k = {};
     while (files.count < count && files.yaml.error == 0)
         add_file(&files);
     if (files.yaml.error == 0)

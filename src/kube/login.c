@@ -106,7 +106,7 @@ static bool parse(const struct kube_login *login, const struct kubeconfig_source
 /* Stays with our context while it exists, so that `kubectl config use-context` does not make us another user. */
 static char *find_token(const struct kube_login *login, const struct kubeconfig_source *sources)
 {
-    struct kubeconfig chosen = { 0 }, ours = { 0 };
+    struct kubeconfig chosen = {}, ours = {};
     const char *token = NULL;
     if (parse(login, sources, login->context_was_current ? NULL : login->context, &chosen)) {
         bool has_switched = strcmp(or_empty(chosen.context), or_empty(login->context)) != 0;
@@ -122,7 +122,7 @@ static char *find_token(const struct kube_login *login, const struct kubeconfig_
 
 char *kube_login_token(const struct kube_login *login)
 {
-    struct kube_bytes texts[KUBE_FILES_MAX] = { 0 };
+    struct kube_bytes texts[KUBE_FILES_MAX] = {};
     struct kubeconfig_source sources[KUBE_FILES_MAX];
     for (size_t i = 0; i < login->count; i++) {
         char reason[KUBE_REASON_MAX];

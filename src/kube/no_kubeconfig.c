@@ -20,13 +20,12 @@ int kube_files_read(const struct kube_options *options, struct kube_files *ret, 
             return kube_fail(message, LEASEHOLD_ERR_UNSUPPORTED,
                              "%s is %.*s, but this build reads no kubeconfig: run it in a Pod, give a --server, or take a build that does",
                              given[i].name, KUBE_SHOW(given[i].value));
-    *ret = (struct kube_files){ 0 };
+    *ret = (struct kube_files){};
     return 0;
 }
 
-void kube_files_free(struct kube_files *files)
+void kube_files_free(struct kube_files *)
 {
-    (void)files;
 }
 
 const char *kube_files_none(void)
@@ -35,17 +34,14 @@ const char *kube_files_none(void)
            "kubeconfig; give a --server";
 }
 
-int kubeconfig_parse(const char *all, const struct kubeconfig_source *sources, size_t count, const struct kubeconfig_choice *choice,
-                     struct kubeconfig *ret, char message[MESSAGE_MAX])
+int kubeconfig_parse(const char *, const struct kubeconfig_source *, size_t, const struct kubeconfig_choice *, struct kubeconfig *,
+                     char[MESSAGE_MAX])
 {
-    (void)all, (void)sources, (void)count, (void)choice, (void)ret, (void)message;
     bug_stop(__FILE__, __LINE__); /* never called, because kube_files_read() returns no file */
 }
 
-json_t *kube_yaml_to_json(const char *what, const char *text, size_t size, char message[MESSAGE_MAX])
+json_t *kube_yaml_to_json(const char *what, const char *, size_t, char message[MESSAGE_MAX])
 {
-    (void)text;
-    (void)size;
     (void)kube_fail(message, LEASEHOLD_ERR_UNSUPPORTED, "%s is YAML, which this build does not read: write JSON", what);
     return NULL;
 }

@@ -42,7 +42,7 @@ void kubeconfig_clear(struct kubeconfig *k)
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
         kube_text_free(texts[i]);
     kube_exec_free(k->exec);
-    *k = (struct kubeconfig){ 0 };
+    *k = (struct kubeconfig){};
 }
 
 const char *kube_forget_user(struct kubeconfig *k)

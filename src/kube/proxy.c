@@ -18,7 +18,7 @@ void kube_proxy_clear(struct kube_proxy *proxy)
     kube_text_free(proxy->host);
     kube_text_free(proxy->username);
     kube_text_free(proxy->password);
-    *proxy = (struct kube_proxy){ 0 };
+    *proxy = (struct kube_proxy){};
 }
 
 /* ---- the URL of a proxy ---- */
@@ -84,7 +84,7 @@ int kube_proxy_parse(const char *text, struct kube_proxy *ret, const char **ret_
     *ret_reason = "write http://HOST:PORT, https://… or socks5://…";
     if (!scheme || strlen(text) > PROXY_TEXT_MAX)
         return LEASEHOLD_ERR_CONFIG;
-    struct kube_proxy proxy = { 0 };
+    struct kube_proxy proxy = {};
     const char *at = memrchr(text, '@', strcspn(text, "/"));
     if (at && !set_user(&proxy, text, (size_t)(at - text))) {
         kube_proxy_clear(&proxy);

@@ -6,15 +6,14 @@
 #ifndef LEASEHOLD_KUBE_TOKEN_H
 #define LEASEHOLD_KUBE_TOKEN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/time.h"
 #include "kube/config.h"
 
-#define KUBE_TOKEN_AGE_NS (60 * NS_PER_S)
+constexpr int64_t KUBE_TOKEN_AGE_NS = 60 * NS_PER_S;
 /* The least time between two readings of a kubeconfig. It can be large, and the requests of all groups are refused at once. */
-#define KUBE_TOKEN_PAUSE_NS (100 * NS_PER_MS)
+constexpr int64_t KUBE_TOKEN_PAUSE_NS = 100 * NS_PER_MS;
 
 struct kube_token;
 

@@ -75,7 +75,7 @@ static const char *check_path(const char *path)
 
 int kube_url_parse(const char *text, struct kube_url *ret, const char **ret_reason)
 {
-    struct kube_url url = { 0 };
+    struct kube_url url = {};
     if (strncasecmp(text, "https://", 8) == 0) {
         url.tls = true;
         text += 8;
@@ -119,5 +119,5 @@ void kube_url_free(struct kube_url *url)
 {
     free(url->host);
     free(url->path_prefix);
-    *url = (struct kube_url){ 0 };
+    *url = (struct kube_url){};
 }

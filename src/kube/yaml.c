@@ -44,9 +44,9 @@ static const char *excess_of_request(const struct yaml_counts *counts)
     return NULL;
 }
 
-_Static_assert(YAML_ANCHORS_MAX == 1000 && KUBE_YAML_ALIASES_MAX == 1000 && KUBE_YAML_NODES_MAX == 50000 &&
-                   KUBE_YAML_FILE_NODES_MAX == 1000000 && KUBE_YAML_DEPTH_MAX == 32,
-               "the sentences above say so");
+static_assert(YAML_ANCHORS_MAX == 1000 && KUBE_YAML_ALIASES_MAX == 1000 && KUBE_YAML_NODES_MAX == 50000 &&
+                  KUBE_YAML_FILE_NODES_MAX == 1000000 && KUBE_YAML_DEPTH_MAX == 32,
+              "the sentences above say so");
 
 /* Returns 0, or an error and its message. For text from a request (`alone`) UTF-8 is required, because yaml_limits_has_many_tags() finds no
  * %TAG line in UTF-16. */
@@ -258,7 +258,7 @@ bool kube_yaml_is_truth(const char *word, bool *ret)
 {
     static const char *const truths[] = { "true", "True", "TRUE", "y", "Y", "yes", "Yes", "YES", "on", "On", "ON" };
     static const char *const lies[] = { "false", "False", "FALSE", "n", "N", "no", "No", "NO", "off", "Off", "OFF" };
-    _Static_assert(sizeof truths == sizeof lies, "each has its opposite");
+    static_assert(sizeof truths == sizeof lies, "each has its opposite");
     for (size_t i = 0; i < sizeof truths / sizeof truths[0]; i++) {
         *ret = strcmp(word, truths[i]) == 0;
         if (*ret || strcmp(word, lies[i]) == 0)

@@ -8,7 +8,6 @@
 #ifndef LEASEHOLD_MEMBERSHIP_MEMBER_H
 #define LEASEHOLD_MEMBERSHIP_MEMBER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -17,7 +17,7 @@ static void clear(struct membership *m, struct membership_pods *p)
         member_unref(&m->memory, p->pods[i].member);
     if (p->pods)
         m->memory.resize(m->memory.user, p->pods, p->room * sizeof *p->pods, 0);
-    *p = (struct membership_pods){ 0 };
+    *p = (struct membership_pods){};
 }
 
 /* Returns the index of this name, or the index at which it must be inserted. */
@@ -178,7 +178,7 @@ int membership_list_end(struct membership *m, uint64_t version)
     bool changed = m->version == 0 || !list_agrees(m);
     clear(m, &m->known);
     m->known = m->listed;
-    m->listed = (struct membership_pods){ 0 };
+    m->listed = (struct membership_pods){};
     m->version = version;
     if (changed)
         forget_set(m);

@@ -9,7 +9,7 @@
 #include "wire/object.h"
 #include "wire/pod.h"
 
-_Static_assert((int)EVENT_ADDRESS_MAX == (int)MEMBER_ADDRESS_MAX, "an event has room for an address");
+static_assert((int)EVENT_ADDRESS_MAX == (int)MEMBER_ADDRESS_MAX, "an event has room for an address");
 
 #define LOOK_LIMIT (5 * NS_PER_S)
 

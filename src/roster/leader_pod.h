@@ -5,8 +5,6 @@
 #ifndef LEASEHOLD_ROSTER_LEADER_POD_H
 #define LEASEHOLD_ROSTER_LEADER_POD_H
 
-#include <stdbool.h>
-
 #include "service_state/state.h"
 #include "election/record.h"
 #include "membership/member.h"

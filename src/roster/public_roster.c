@@ -7,20 +7,17 @@
 #include "base/bug.h"
 #include "roster/roster.h"
 
-_Static_assert((int)MEMBER_PENDING == LEASEHOLD_POD_PENDING && (int)MEMBER_RUNNING == LEASEHOLD_POD_RUNNING &&
-                   (int)MEMBER_SUCCEEDED == LEASEHOLD_POD_SUCCEEDED && (int)MEMBER_FAILED == LEASEHOLD_POD_FAILED &&
-                   (int)MEMBER_PHASES == 5,
-               "the public phases are those of the members");
-_Static_assert((int)MEMBER_ADDED == LEASEHOLD_MEMBER_ADDED && (int)MEMBER_REMOVED == LEASEHOLD_MEMBER_REMOVED &&
-                   (int)MEMBER_CHANGED == LEASEHOLD_MEMBER_CHANGED,
-               "the public differences are those of the sets");
+static_assert((int)MEMBER_PENDING == LEASEHOLD_POD_PENDING && (int)MEMBER_RUNNING == LEASEHOLD_POD_RUNNING &&
+                  (int)MEMBER_SUCCEEDED == LEASEHOLD_POD_SUCCEEDED && (int)MEMBER_FAILED == LEASEHOLD_POD_FAILED && (int)MEMBER_PHASES == 5,
+              "the public phases are those of the members");
+static_assert((int)MEMBER_ADDED == LEASEHOLD_MEMBER_ADDED && (int)MEMBER_REMOVED == LEASEHOLD_MEMBER_REMOVED &&
+                  (int)MEMBER_CHANGED == LEASEHOLD_MEMBER_CHANGED,
+              "the public differences are those of the sets");
 
 /* ---- opening and closing ---- */
 
-static void *resize(void *user, void *memory, size_t old_size, size_t size)
+static void *resize(void *, void *memory, size_t, size_t size)
 {
-    (void)user;
-    (void)old_size;
     if (size > 0)
         return realloc(memory, size);
     free(memory);

@@ -78,10 +78,9 @@ static void on_read(void *user, const struct transport_answer *answer)
     go_on(lock, &verdict);
 }
 
-static void on_write_progress(void *user, leasehold_time received)
+static void on_write_progress(void *user, leasehold_time)
 {
     struct lock *lock = user;
-    (void)received;
     lock->write_parts++;
     for (leasehold_group *g = lock->groups; g; g = g->next_in_lock)
         if (g->pending[PENDING_WRITE])
@@ -219,7 +218,7 @@ static void send_write(struct lock *lock)
     const char *type = NULL;
     char *body = NULL;
     int error = next.error;
-    lock->demand.write = (struct next_write){ 0 };
+    lock->demand.write = (struct next_write){};
     /* Before a new group is added to a shared object, reserve the space that the present groups will still need. */
     if (error == 0 && next.records[RANK_NEWCOMER] > 0 && lock->dialect->reserve)
         error = lock->dialect->reserve(next.object);
@@ -300,7 +299,7 @@ void exchange_leave(struct lock *lock, leasehold_group *g)
     if (!lock_has_pending(lock, PENDING_WRITE)) {
         service_cancel(lock->service, &lock->write);
         json_decref(lock->demand.write.object);
-        lock->demand.write = (struct next_write){ 0 };
+        lock->demand.write = (struct next_write){};
     }
     lock_ask(lock); /* requests that waited for the cancelled ones can leave now */
 

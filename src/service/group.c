@@ -12,11 +12,11 @@
 #include "service/metrics.h"
 #include "service/statistics.h"
 
-_Static_assert((int)ELECTION_REASON_RENEW_DEADLINE == LEASEHOLD_REASON_RENEW_DEADLINE &&
-                   (int)ELECTION_REASON_LOST == LEASEHOLD_REASON_LOST && (int)ELECTION_REASON_RESIGNED == LEASEHOLD_REASON_RESIGNED &&
-                   (int)ELECTION_REASON_CLOSED == LEASEHOLD_REASON_CLOSED &&
-                   (int)ELECTION_REASON_WORK_ENDED == LEASEHOLD_REASON_WORK_ENDED && (int)ELECTION_REASONS == 6,
-               "the public reasons are the machine's");
+static_assert((int)ELECTION_REASON_RENEW_DEADLINE == LEASEHOLD_REASON_RENEW_DEADLINE &&
+                  (int)ELECTION_REASON_LOST == LEASEHOLD_REASON_LOST && (int)ELECTION_REASON_RESIGNED == LEASEHOLD_REASON_RESIGNED &&
+                  (int)ELECTION_REASON_CLOSED == LEASEHOLD_REASON_CLOSED &&
+                  (int)ELECTION_REASON_WORK_ENDED == LEASEHOLD_REASON_WORK_ENDED && (int)ELECTION_REASONS == 6,
+              "the public reasons are the machine's");
 
 leasehold_group *group_unref(leasehold_group *g)
 {

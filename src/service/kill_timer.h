@@ -5,7 +5,6 @@
 #ifndef LEASEHOLD_SERVICE_KILL_TIMER_H
 #define LEASEHOLD_SERVICE_KILL_TIMER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <time.h>
 

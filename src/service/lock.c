@@ -65,7 +65,7 @@ static void forget_object(struct lock *lock)
     free(lock->text);
     lock->object = NULL;
     lock->text = NULL;
-    lock->version = (struct record_version){ 0 };
+    lock->version = (struct record_version){};
 }
 
 void lock_free(struct lock *lock)

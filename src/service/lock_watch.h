@@ -8,8 +8,6 @@
 #ifndef LEASEHOLD_SERVICE_LOCK_WATCH_H
 #define LEASEHOLD_SERVICE_LOCK_WATCH_H
 
-#include <stdbool.h>
-
 #include "service_state/watch.h"
 #include "settings/locks.h"
 

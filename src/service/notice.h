@@ -8,7 +8,7 @@
 
 #include "service_state/state.h"
 
-#define NOTICE_LIMIT_NS (5 * NS_PER_S)
+constexpr int64_t NOTICE_LIMIT_NS = 5 * NS_PER_S;
 
 struct notice;
 

@@ -14,7 +14,7 @@ enum { SLACK_DIVISOR = 4 };
 
 /* After the server has refused a write because of its contents: how long each rank is written separately, and how long a rank pauses if
  * even a single record of it was refused. Each try sends the whole object. The pause of leaders is short, since their terms would end. */
-#define APART_NS (60 * NS_PER_S)
+constexpr int64_t APART_NS = 60 * NS_PER_S;
 static const int64_t refused_pause_ns[RANKS] = {
     [RANK_HOLDER] = 100 * INT64_C(1000000),
     [RANK_RETURNING] = INT64_C(1000000000),

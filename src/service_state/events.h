@@ -9,7 +9,6 @@
 #define LEASEHOLD_SERVICE_STATE_EVENTS_H
 
 #include <leasehold/leasehold.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

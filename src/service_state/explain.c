@@ -12,7 +12,7 @@ static void describe_target(const struct right *right, const char *name, char *r
 
 void explain_answer(const struct transport_answer *a, const struct right *right, const char *name, const char *kind, char ret[MESSAGE_MAX])
 {
-    struct status status = { 0 };
+    struct status status = {};
     char target[256];
     describe_target(right, name, target, sizeof target);
     bool is_status = status_parse(a->body, a->body_size, &status) == 0;

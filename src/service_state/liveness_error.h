@@ -4,8 +4,6 @@
 #ifndef LEASEHOLD_SERVICE_STATE_LIVENESS_ERROR_H
 #define LEASEHOLD_SERVICE_STATE_LIVENESS_ERROR_H
 
-#include <stdbool.h>
-
 #include "base/message.h"
 
 /* Sets the problem, or clears it if `text` is NULL. `owner` is the host that found it. Clearing does nothing if another owner has set a

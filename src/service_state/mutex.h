@@ -6,8 +6,6 @@
 #ifndef LEASEHOLD_SERVICE_STATE_MUTEX_H
 #define LEASEHOLD_SERVICE_STATE_MUTEX_H
 
-#include <stdbool.h>
-
 struct mutex;
 
 /* Returns a mutex with one reference, or NULL when out of memory. */

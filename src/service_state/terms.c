@@ -8,7 +8,7 @@ static const uint64_t ended = 1;
  * sees that head has reached n + TERMS_SLOTS - 1. So it knows that its copy is torn. */
 static void fill(struct term_slot *slot, const struct term_snapshot *term)
 {
-    uint64_t uid[TERMS_UID_WORDS] = { 0 };
+    uint64_t uid[TERMS_UID_WORDS] = {};
     memcpy(uid, term->uid, sizeof uid);
     atomic_store_explicit(&slot->number, term->number, memory_order_release);
     atomic_store_explicit(&slot->token, term->token, memory_order_release);

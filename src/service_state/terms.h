@@ -7,7 +7,6 @@
 #define LEASEHOLD_SERVICE_STATE_TERMS_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "election/record.h"

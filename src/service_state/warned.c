@@ -6,7 +6,7 @@
 #include "base/digest.h"
 #include "base/time.h"
 
-#define WARN_AGAIN_NS (60 * NS_PER_S)
+constexpr int64_t WARN_AGAIN_NS = 60 * NS_PER_S;
 
 static bool in_word(char c)
 {

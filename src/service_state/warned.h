@@ -2,7 +2,6 @@
 #ifndef LEASEHOLD_SERVICE_STATE_WARNED_H
 #define LEASEHOLD_SERVICE_STATE_WARNED_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
 #define LEASEHOLD_SETTINGS_LEASE_SEARCH_H
 
 #include <leasehold/leasehold.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 enum lease_steps {

@@ -5,7 +5,6 @@
 #ifndef LEASEHOLD_SETTINGS_MEANING_H
 #define LEASEHOLD_SETTINGS_MEANING_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

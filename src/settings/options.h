@@ -7,7 +7,6 @@
 #define LEASEHOLD_SETTINGS_OPTIONS_H
 
 #include <leasehold/leasehold.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

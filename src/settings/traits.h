@@ -5,7 +5,6 @@
 #ifndef LEASEHOLD_SETTINGS_TRAITS_H
 #define LEASEHOLD_SETTINGS_TRAITS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* `inject` puts the uid of the Pod into this variable. */

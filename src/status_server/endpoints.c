@@ -186,11 +186,10 @@ static void answer_leader(struct status_server *p, struct httpd_connection *c, c
     reply_json(c, leads ? 200 : 503, object);
 }
 
-static void answer_root(struct status_server *p, struct httpd_connection *c, const char *query)
+static void answer_root(struct status_server *p, struct httpd_connection *c, const char *)
 {
     char leader[256];
     struct question q = { .group = foremost(p), .step_ns = GRANTS_STEP };
-    (void)query;
     name_leader(p, &q, decide(p, &q).leads, leader);
     reply_json(c, 200, json_pack("{s:s?}", "name", leader));
 }
@@ -244,18 +243,15 @@ static void answer_waiter(struct status_server_waiter *w, bool alive)
     }
 }
 
-static void on_waiter_timeout(evutil_socket_t fd, short what, void *waiter)
+static void on_waiter_timeout(evutil_socket_t, short, void *waiter)
 {
-    (void)fd;
-    (void)what;
     answer_waiter(waiter, has_loop_turned(waiter));
 }
 
-static void answer_livez(struct status_server *p, struct httpd_connection *c, const char *query)
+static void answer_livez(struct status_server *p, struct httpd_connection *c, const char *)
 {
     struct status_server_waiter *w = calloc(1, sizeof *w);
     struct event *timeout = w ? start_timer(p, STATUS_SERVER_PATIENCE_S, on_waiter_timeout, w) : NULL;
-    (void)query;
     if (!timeout) {
         free(w);
         reply_text(c, 503, "out of memory\n");
@@ -316,13 +312,12 @@ static void answer_readyz(struct status_server *p, struct httpd_connection *c, c
 
 /* ---- /metrics ---- */
 
-static void answer_metrics(struct status_server *p, struct httpd_connection *c, const char *query)
+static void answer_metrics(struct status_server *p, struct httpd_connection *c, const char *)
 {
     struct metrics_row *rows = calloc(p->group_count, sizeof *rows);
     char *text = NULL;
     size_t size = 0;
     FILE *to = rows ? open_memstream(&text, &size) : NULL;
-    (void)query;
     for (size_t i = 0; to && i < p->group_count; i++) {
         char leader[256] = "";
         rows[i].group = leasehold_group_name(p->groups[i]);
@@ -362,11 +357,9 @@ static void forget_reader(void *user)
 }
 
 /* Proxies and clients end a stream that is silent for long. */
-static void on_heartbeat(evutil_socket_t fd, short what, void *connection)
+static void on_heartbeat(evutil_socket_t, short, void *connection)
 {
     static const char comment[] = ":\n\n";
-    (void)fd;
-    (void)what;
     httpd_chunk(connection, comment, sizeof comment - 1);
 }
 

@@ -14,7 +14,6 @@
 #define LEASEHOLD_STATUS_SERVER_GRANTS_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Initialise it with GRANTS_NEW(stop_timeout_ns). Any thread may call the functions. */

@@ -16,10 +16,9 @@
 
 /* ---- on the probe's thread ---- */
 
-static void on_wake(evutil_socket_t fd, short what, void *user)
+static void on_wake(evutil_socket_t fd, short, void *user)
 {
     struct status_server *p = user;
-    (void)what;
     fd_drain(fd);
     pthread_mutex_lock(&p->lock);
     bool ends = p->ends;

@@ -8,7 +8,6 @@
 #define LEASEHOLD_SUPERVISOR_CGROUP_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <sys/types.h>
 
 #define CGROUP_NONE (struct cgroup){ .procs_fd = -1, .kill_fd = -1, .freeze_fd = -1, .lock_fd = -1 }

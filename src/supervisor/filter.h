@@ -3,7 +3,6 @@
 #ifndef LEASEHOLD_SUPERVISOR_FILTER_H
 #define LEASEHOLD_SUPERVISOR_FILTER_H
 
-#include <stdbool.h>
 #include <sys/syscall.h>
 
 #ifdef SYS_setresuid32 /* where it exists, the older call takes only 16 bits */

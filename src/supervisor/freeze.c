@@ -45,7 +45,7 @@ static void add_to_digest(void *user, const struct tree_process *process)
 
 static bool freeze_cgroup(int proc_fd, const struct cgroup *cgroup, pid_t root, int64_t until_boot_ns)
 {
-    uint64_t digests[FREEZE_QUIET_SCANS] = { 0 };
+    uint64_t digests[FREEZE_QUIET_SCANS] = {};
 
     if (!cgroup_freeze(cgroup, true))
         return false;

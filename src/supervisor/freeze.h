@@ -8,7 +8,6 @@
 #ifndef LEASEHOLD_SUPERVISOR_FREEZE_H
 #define LEASEHOLD_SUPERVISOR_FREEZE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

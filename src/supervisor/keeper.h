@@ -19,27 +19,27 @@
 /* After a sweep the keeper rests so many times as long as the sweep took, but not longer than the limit. The killed processes need the
  * processor to end. */
 #define KEEPER_REST_SHARE 3
-#define KEEPER_REST_MAX_NS (150 * NS_PER_MS)
+constexpr int64_t KEEPER_REST_MAX_NS = 150 * NS_PER_MS;
 
 /* How long after a sweep of the whole tree the kernel's timer ends a keeper that does not begin another one. */
-#define KEEPER_SWEPT_LEAD_NS (500 * NS_PER_MS)
+constexpr int64_t KEEPER_SWEPT_LEAD_NS = 500 * NS_PER_MS;
 
 /* So long after kill_at, the kernel's timer ends a keeper that still waits for killed processes. The reaper then does the same, and logs
  * it. */
-#define KEEPER_SWEEPS_MAX_NS (10 * NS_PER_S)
+constexpr int64_t KEEPER_SWEEPS_MAX_NS = 10 * NS_PER_S;
 
 /* How long after the end of --pause-limit the kernel's timer kills a keeper that has not killed the work. Frozen work does no harm. */
-#define KEEPER_PAUSE_LEAD_NS (5 * NS_PER_S)
+constexpr int64_t KEEPER_PAUSE_LEAD_NS = 5 * NS_PER_S;
 
 /* So long the keeper holds a signal of the preStop hook, and so many at most. See keeper_hook.c. */
-#define KEEPER_HOLD_NS (100 * NS_PER_MS)
+constexpr int64_t KEEPER_HOLD_NS = 100 * NS_PER_MS;
 enum { KEEPER_HELD_MAX = 8 };
 
 /* So long after a job's exit, a process that it has just forked may still become a filter. */
 #define KEEPER_FILTER_BEGINS_NS NS_PER_S
 
 /* A candidate that has not led after this time counts as a standby even if it has seen no leader, as in an outage. */
-#define KEEPER_FIRST_START_NS (10 * NS_PER_S)
+constexpr int64_t KEEPER_FIRST_START_NS = 10 * NS_PER_S;
 
 /* A process that the keeper has forked. It counts until all its descendants are gone, too. */
 struct keeper_child {

@@ -13,7 +13,7 @@ static bool take_own_signal(int signal)
 {
     sigset_t set;
     sigemptyset(&set);
-    return signal != SIGCHLD && sigaddset(&set, signal) == 0 && sigtimedwait(&set, NULL, &(struct timespec){ 0 }) == signal;
+    return signal != SIGCHLD && sigaddset(&set, signal) == 0 && sigtimedwait(&set, NULL, &(struct timespec){}) == signal;
 }
 
 void keeper_hook_forget_signals(void)

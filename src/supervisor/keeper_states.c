@@ -43,26 +43,24 @@ enum {
     GRACE_PAUSE = KEEPER_GRACE_PAUSE,
     CLEAN_UP = KEEPER_CLEAN_UP,
 };
-enum {
-    ENDED = SUPERVISOR_ENDED,
-    STOPPED = SUPERVISOR_STOPPED,
-    KILLED = SUPERVISOR_KILLED,
-    OVERDUE = SUPERVISOR_OVERDUE,
-    LATE = SUPERVISOR_NOT_STARTED_LATE,
-    CLEANED = SUPERVISOR_NOT_STARTED_CLEANED,
-    FAILED = SUPERVISOR_NOT_STARTED_ERROR,
-};
-enum {
-    STANDBY = KEEPER_ENDING_STANDBY,
-    OF_CMD = KEEPER_ENDING_CMD,
-    OF_ERROR = KEEPER_ENDING_ERROR,
-    ONCE = KEEPER_ENDING_ONCE,
-    OF_ELECTOR = KEEPER_ENDING_ELECTOR,
-    AGAIN = KEEPER_ENDING_AGAIN,
-};
+
+constexpr enum supervisor_outcome ENDED = SUPERVISOR_ENDED;
+constexpr enum supervisor_outcome STOPPED = SUPERVISOR_STOPPED;
+constexpr enum supervisor_outcome KILLED = SUPERVISOR_KILLED;
+constexpr enum supervisor_outcome OVERDUE = SUPERVISOR_OVERDUE;
+constexpr enum supervisor_outcome LATE = SUPERVISOR_NOT_STARTED_LATE;
+constexpr enum supervisor_outcome CLEANED = SUPERVISOR_NOT_STARTED_CLEANED;
+constexpr enum supervisor_outcome FAILED = SUPERVISOR_NOT_STARTED_ERROR;
+
+constexpr enum keeper_ending STANDBY = KEEPER_ENDING_STANDBY;
+constexpr enum keeper_ending OF_CMD = KEEPER_ENDING_CMD;
+constexpr enum keeper_ending OF_ERROR = KEEPER_ENDING_ERROR;
+constexpr enum keeper_ending ONCE = KEEPER_ENDING_ONCE;
+constexpr enum keeper_ending OF_ELECTOR = KEEPER_ENDING_ELECTOR;
+constexpr enum keeper_ending AGAIN = KEEPER_ENDING_AGAIN;
 
 /* As the next state of a rule: the state does not change. */
-enum { KEEPER_SAME = KEEPER_STATES };
+constexpr enum keeper_state KEEPER_SAME = KEEPER_STATES;
 
 struct rule {
     enum keeper_event event;
@@ -192,11 +190,11 @@ struct keeper_cell keeper_cell(enum keeper_state state, enum keeper_event event)
 
     const struct rule *rule = find_rule(state, event);
     if (!rule)
-        return (struct keeper_cell){ .next = (uint8_t)state };
+        return (struct keeper_cell){ .next = state };
 
     struct keeper_cell cell = rule->cell;
     if (cell.next == KEEPER_SAME)
-        cell.next = (uint8_t)state;
+        cell.next = state;
     return cell;
 }
 

@@ -3,12 +3,11 @@
 #ifndef LEASEHOLD_SUPERVISOR_KEEPER_STATES_H
 #define LEASEHOLD_SUPERVISOR_KEEPER_STATES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "supervisor/stop_times.h"
 
-enum keeper_state {
+enum keeper_state : uint8_t {
     KEEPER_WAITING = 0,   /* no work; the elector campaigns */
     KEEPER_STARTING,      /* CMD's process exists, but its exec is not confirmed yet */
     KEEPER_RUNNING,       /* CMD runs */
@@ -70,7 +69,7 @@ enum keeper_order {
 };
 
 /* Why the run ends; determines the exit code of `run`. */
-enum keeper_ending {
+enum keeper_ending : uint8_t {
     KEEPER_ENDING_NONE = 0,
     KEEPER_ENDING_STANDBY, /* asked to stop while no work was running: SUPERVISOR_EXIT_STANDBY */
     KEEPER_ENDING_CMD,     /* exit code of CMD */
@@ -82,9 +81,9 @@ enum keeper_ending {
 
 struct keeper_cell {
     uint32_t orders; /* bits of enum keeper_order */
-    uint8_t next;    /* enum keeper_state */
-    uint8_t outcome; /* enum supervisor_outcome; 0: unchanged */
-    uint8_t ending;  /* enum keeper_ending; 0: unchanged */
+    enum keeper_state next;
+    enum supervisor_outcome outcome; /* 0: unchanged */
+    enum keeper_ending ending;       /* 0: unchanged */
 };
 
 /* Returns the decision for an event in a state. If the event is ignored, the state stays, and the other fields are 0. */

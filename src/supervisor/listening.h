@@ -4,7 +4,6 @@
 #ifndef LEASEHOLD_SUPERVISOR_LISTENING_H
 #define LEASEHOLD_SUPERVISOR_LISTENING_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* True if the process has a handler for the signal, blocks it, or waits for it. A shell needs a trap. False if /proc does not show it, or

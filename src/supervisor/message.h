@@ -34,7 +34,6 @@
 #ifndef LEASEHOLD_SUPERVISOR_MESSAGE_H
 #define LEASEHOLD_SUPERVISOR_MESSAGE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -103,7 +102,7 @@ enum supervisor_reason {
     SUPERVISOR_REASONS
 };
 
-enum supervisor_outcome {
+enum supervisor_outcome : uint8_t {
     SUPERVISOR_OUTCOME_NONE = 0,
     SUPERVISOR_ENDED,               /* CMD ended by itself; run_ends is set */
     SUPERVISOR_STOPPED,             /* stopped after a STOP, or because the user asked */

@@ -78,7 +78,7 @@ static long try_call(enum call call)
 {
     static timer_t timer;
     static bool has_timer;
-    struct epoll_event event = { 0 };
+    struct epoll_event event = {};
     pthread_t thread;
     sigset_t none;
     int fds[2];

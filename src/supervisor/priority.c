@@ -14,7 +14,7 @@ enum {
 
 struct priority priority_get(void)
 {
-    struct priority priority = { 0 };
+    struct priority priority = {};
 
     if (!filter_allows(FILTER_SCHED_GETATTR) || syscall(SYS_sched_getattr, 0, &priority, sizeof priority, 0) != 0)
         priority.size = 0;

@@ -5,7 +5,6 @@
 #ifndef LEASEHOLD_SUPERVISOR_PRIORITY_H
 #define LEASEHOLD_SUPERVISOR_PRIORITY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The struct sched_attr of sched_setattr(2), which glibc has only since 2.41. */

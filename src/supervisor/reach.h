@@ -7,7 +7,6 @@
 #ifndef LEASEHOLD_SUPERVISOR_REACH_H
 #define LEASEHOLD_SUPERVISOR_REACH_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* The remedy if a signal fails with EACCES. Only a security module causes that error: a missing capability causes EPERM. */

@@ -4,7 +4,6 @@
 
 #include <signal.h>
 #include <stddef.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* True if the process ignores this signal, as SIGHUP under nohup(1). The check is needed because signalfd(2) also reports a blocked signal

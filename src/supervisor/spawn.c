@@ -21,8 +21,8 @@ static const char *const names[SPAWN_VARIABLES] = { "LEASEHOLD_GROUP=",         
                                                     "LEASEHOLD_FENCING_TOKEN=", "LEASEHOLD_LOCK_UID=",          "LEASEHOLD_SLOT=",
                                                     "LEASEHOLD_TURN_FD=",       "LEASEHOLD_TURN_VARIABLES_FD=", "LEASEHOLD_PREPARED_FD=" };
 
-_Static_assert(SUPERVISOR_IDENTITY_MAX + 32 < SPAWN_VARIABLE_SIZE, "an identity does not fit");
-_Static_assert(SPAWN_VARIABLES *SPAWN_VARIABLE_SIZE < TURN_VARIABLES_MAX, "the variables of a term do not fit");
+static_assert(SUPERVISOR_IDENTITY_MAX + 32 < SPAWN_VARIABLE_SIZE, "an identity does not fit");
+static_assert(SPAWN_VARIABLES * SPAWN_VARIABLE_SIZE < TURN_VARIABLES_MAX, "the variables of a term do not fit");
 
 /* True if CMD gets another value for this variable. */
 static bool is_replaced(const char *variable, const struct user *as)
@@ -131,7 +131,7 @@ void spawn_publish(const struct spawn_environment *environment, const struct sup
     }
 }
 
-static void __attribute__((noreturn)) give_up(int exec_fd, enum spawn_stage stage)
+[[noreturn]] static void give_up(int exec_fd, enum spawn_stage stage)
 {
     struct spawn_report report = { .stage = (int32_t)stage, .error = errno };
 
@@ -179,7 +179,7 @@ static void execute_in_time(const struct spawn *spawn, const char *path, char *c
     execve(path, argv, spawn->environment->list);
 }
 
-static void __attribute__((noreturn)) run_child(const struct spawn *spawn, pid_t keeper, int exec_fd, int turn_fd, bool in_cgroup)
+[[noreturn]] static void run_child(const struct spawn *spawn, pid_t keeper, int exec_fd, int turn_fd, bool in_cgroup)
 {
     const struct supervisor_options *options = spawn->options;
 

@@ -6,7 +6,7 @@
 #include "base/time.h"
 
 enum { MARK = 0x4c48 }; /* tells our signal from that of another sender */
-#define ASK_AGAIN_NS (50 * NS_PER_MS)
+constexpr int64_t ASK_AGAIN_NS = 50 * NS_PER_MS;
 
 static bool is_first_process_ours(void)
 {

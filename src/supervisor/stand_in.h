@@ -9,7 +9,6 @@
 #define LEASEHOLD_SUPERVISOR_STAND_IN_H
 
 #include <signal.h>
-#include <stdbool.h>
 #include <sys/signalfd.h>
 
 /* A process ignores it by default, so an answer that comes too late does no harm. */

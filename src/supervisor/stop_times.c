@@ -1,17 +1,17 @@
 #include "supervisor/stop_times.h"
 
 /* So long before the kill, at most, a process gets its signal although the program above it still lives. */
-#define CHILDREN_LEAD_NS (4 * NS_PER_S)
+constexpr int64_t CHILDREN_LEAD_NS = 4 * NS_PER_S;
 
 /* So long after the end of all other processes, a filter gets its signal. If CMD has ended by itself, the failover waits for that. */
-#define FILTER_NS (4 * NS_PER_S)
-#define FILTER_AFTER_CRASH_NS (100 * NS_PER_MS)
+constexpr int64_t FILTER_NS = 4 * NS_PER_S;
+constexpr int64_t FILTER_AFTER_CRASH_NS = 100 * NS_PER_MS;
 
 /* The longest time for the processes that a crashed worker has left behind. The failover waits for them. */
-#define AFTER_CRASH_NS (4 * NS_PER_S)
+constexpr int64_t AFTER_CRASH_NS = 4 * NS_PER_S;
 
 /* The longest time to finish that --once-every gives a job's background processes. */
-#define BACKGROUND_MAX_NS (600 * NS_PER_S)
+constexpr int64_t BACKGROUND_MAX_NS = 600 * NS_PER_S;
 
 /* ---- the table ---- */
 

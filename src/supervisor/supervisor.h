@@ -10,7 +10,6 @@
 #ifndef LEASEHOLD_SUPERVISOR_SUPERVISOR_H
 #define LEASEHOLD_SUPERVISOR_SUPERVISOR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -32,21 +31,21 @@ enum {
 enum { TURN_VARIABLES_MAX = 4096 };
 
 /* How long before kill_at the work is killed, see docs/internals/supervisor.md#backstops. */
-#define SUPERVISOR_KILL_LEAD_NS (150 * NS_PER_MS)      /* by the keeper, which kills the whole tree */
-#define SUPERVISOR_KILL_TIMER_LEAD_NS (75 * NS_PER_MS) /* by the kernel, which kills the keeper, and CMD with it */
+constexpr int64_t SUPERVISOR_KILL_LEAD_NS = 150 * NS_PER_MS;      /* by the keeper, which kills the whole tree */
+constexpr int64_t SUPERVISOR_KILL_TIMER_LEAD_NS = 75 * NS_PER_MS; /* by the kernel, which kills the keeper, and CMD with it */
 
 /* With --on-outage=pause: the longest time to freeze the work. */
-#define SUPERVISOR_FREEZE_MAX_NS (500 * NS_PER_MS)
+constexpr int64_t SUPERVISOR_FREEZE_MAX_NS = 500 * NS_PER_MS;
 /* Freezing can use up the keeper's share of a CPU limit, so that only the kill timer ends the work. With this advance of kill_at, that
  * happens no later than the keeper would kill work that it does not freeze. */
-#define SUPERVISOR_FREEZE_ADVANCE_NS (SUPERVISOR_KILL_LEAD_NS - SUPERVISOR_KILL_TIMER_LEAD_NS)
+constexpr int64_t SUPERVISOR_FREEZE_ADVANCE_NS = SUPERVISOR_KILL_LEAD_NS - SUPERVISOR_KILL_TIMER_LEAD_NS;
 /* So long before kill_at the keeper begins to freeze the work. If that fails, it can still kill it in time. */
-#define SUPERVISOR_FREEZE_LEAD_NS (SUPERVISOR_FREEZE_ADVANCE_NS + SUPERVISOR_KILL_LEAD_NS + SUPERVISOR_FREEZE_MAX_NS)
+constexpr int64_t SUPERVISOR_FREEZE_LEAD_NS = SUPERVISOR_FREEZE_ADVANCE_NS + SUPERVISOR_KILL_LEAD_NS + SUPERVISOR_FREEZE_MAX_NS;
 
 /* From the end of the preStop hook to the stop signal. A signal that the hook has sent to the reaper must reach CMD first. */
-#define SUPERVISOR_HOOK_GAP_NS (50 * NS_PER_MS)
+constexpr int64_t SUPERVISOR_HOOK_GAP_NS = 50 * NS_PER_MS;
 /* The time to stop for a failed worker whose hook has used up the grace period. The kubelet gives the same. */
-#define SUPERVISOR_AFTER_HOOK_NS (2 * NS_PER_S)
+constexpr int64_t SUPERVISOR_AFTER_HOOK_NS = 2 * NS_PER_S;
 
 struct supervisor_options {
     char *const *argv;          /* CMD and its arguments, then NULL; borrowed for the whole run */

@@ -5,8 +5,6 @@
 #ifndef LEASEHOLD_SUPERVISOR_SWEEP_H
 #define LEASEHOLD_SUPERVISOR_SWEEP_H
 
-#include <stdbool.h>
-
 #include "supervisor/cgroup.h"
 #include "supervisor/tree.h"
 

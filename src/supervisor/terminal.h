@@ -5,7 +5,6 @@
 #ifndef LEASEHOLD_SUPERVISOR_TERMINAL_H
 #define LEASEHOLD_SUPERVISOR_TERMINAL_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 struct terminal {

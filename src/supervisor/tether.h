@@ -6,7 +6,6 @@
 #ifndef LEASEHOLD_SUPERVISOR_TETHER_H
 #define LEASEHOLD_SUPERVISOR_TETHER_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 struct tether {

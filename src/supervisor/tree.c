@@ -307,7 +307,7 @@ static int compare_entries(const void *a, const void *b)
 /* Fills entries[], sorted by PID. Returns their number, or -1. */
 static ssize_t scan(int proc_fd, pid_t root, int signal)
 {
-    static char buffer[TREE_DENTS] __attribute__((aligned(8)));
+    alignas(8) static char buffer[TREE_DENTS];
     size_t count = 0;
     bool sorted = true;
 
@@ -445,7 +445,7 @@ static bool is_gone(void)
 
 int tree_threads(int proc_fd, pid_t pid, pid_t *ret, int max)
 {
-    static char buffer[TREE_DENTS] __attribute__((aligned(8)));
+    alignas(8) static char buffer[TREE_DENTS];
     char name[32];
     int count = 0;
     long size;

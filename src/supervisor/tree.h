@@ -8,7 +8,6 @@
 #ifndef LEASEHOLD_SUPERVISOR_TREE_H
 #define LEASEHOLD_SUPERVISOR_TREE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

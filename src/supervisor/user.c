@@ -7,7 +7,6 @@
 #include <linux/magic.h>
 #include <pwd.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -122,7 +121,7 @@ static bool is_already(const struct user *user)
 static int drop_capabilities(void)
 {
     struct __user_cap_header_struct header = { .version = _LINUX_CAPABILITY_VERSION_3 };
-    struct __user_cap_data_struct none[_LINUX_CAPABILITY_U32S_3] = { { 0 } };
+    struct __user_cap_data_struct none[_LINUX_CAPABILITY_U32S_3] = { {} };
 
     return (int)syscall(SYS_capset, &header, none); /* this also clears the ambient capabilities */
 }
@@ -188,9 +187,9 @@ struct trial {
     int become, execute; /* errno values; 0: it works */
 };
 
-static void __attribute__((noreturn)) try(const struct user *user, const char *path, const int result_fd[2], const int end_fd[2])
+[[noreturn]] static void try(const struct user *user, const char *path, const int result_fd[2], const int end_fd[2])
 {
-    struct trial trial = { 0 };
+    struct trial trial = {};
     char end;
 
     close(end_fd[1]);

@@ -5,7 +5,6 @@
 #ifndef LEASEHOLD_SUPERVISOR_USER_H
 #define LEASEHOLD_SUPERVISOR_USER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

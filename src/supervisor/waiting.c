@@ -71,12 +71,12 @@ static int stat_input(int proc_fd, pid_t pid, struct stat *ret)
 
 bool waiting_input_is_hidden(int proc_fd, pid_t pid)
 {
-    return stat_input(proc_fd, pid, &(struct stat){ 0 }) != 0 && errno != ENOENT;
+    return stat_input(proc_fd, pid, &(struct stat){}) != 0 && errno != ENOENT;
 }
 
 static bool reads_pipe_of_worker(int proc_fd, pid_t pid)
 {
-    struct stat input, ours = { 0 };
+    struct stat input, ours = {};
 
     if (stat_input(proc_fd, pid, &input) != 0 || !S_ISFIFO(input.st_mode))
         return false;

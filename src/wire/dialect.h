@@ -7,7 +7,6 @@
 #define LEASEHOLD_WIRE_DIALECT_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "election/record.h"

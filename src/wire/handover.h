@@ -18,7 +18,6 @@
 #define LEASEHOLD_WIRE_HANDOVER_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "election/record.h"
 #include "wire/dialect.h"

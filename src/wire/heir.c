@@ -70,7 +70,7 @@ bool heir_parse(const char *text, size_t size, struct heir_message *ret)
     const char *identity = object_text(json_object_get(json, "identity"));
     json_int_t time[2], echo[2];
     bool is_complete = identity && json_unpack(json, "{s:[I,I], s:[I,I]}", "time", &time[0], &time[1], "echo", &echo[0], &echo[1]) == 0;
-    *ret = (struct heir_message){ 0 };
+    *ret = (struct heir_message){};
     if (is_complete) {
         ret->to = object_nonce(json_object_get(json, "to"));
         ret->from = object_nonce(json_object_get(json, "from"));

@@ -11,7 +11,6 @@
 #define LEASEHOLD_WIRE_HEIR_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/time.h"

@@ -6,7 +6,6 @@
 #define LEASEHOLD_WIRE_MANAGERS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "election/record.h"
 

@@ -4,7 +4,6 @@
 #ifndef LEASEHOLD_WIRE_NOTICE_H
 #define LEASEHOLD_WIRE_NOTICE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
 #define LEASEHOLD_WIRE_PROTOBUF_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

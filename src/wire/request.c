@@ -1,7 +1,6 @@
 #include "wire/request.h"
 
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -29,7 +29,7 @@ int status_read(const json_t *object, struct status *ret)
 {
     if (!object_is(object, "v1", "Status"))
         return LEASEHOLD_ERR_PROTOCOL;
-    struct status s = { 0 };
+    struct status s = {};
     const json_t *details = json_object_get(object, "details");
     json_int_t code = json_integer_value(json_object_get(object, "code"));
     json_int_t retry = json_integer_value(json_object_get(details, "retryAfterSeconds"));

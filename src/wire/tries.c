@@ -13,7 +13,7 @@ void tries_read(const struct dialect *d, const json_t *object, const char *group
     json_t *note = note_read(d, object, group, TRIES_NOTE);
     const char *time = object_text(json_object_get(note, "acquireTime"));
     json_int_t count = json_integer_value(json_object_get(note, "count"));
-    *ret = (struct tries){ 0 };
+    *ret = (struct tries){};
     if (time && count > 0 && time_text_parse(time, &ret->acquire_us) == 0)
         ret->count = count < COUNT_MAX ? (int)count : COUNT_MAX;
     json_decref(note);

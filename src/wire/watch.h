@@ -6,7 +6,6 @@
 #define LEASEHOLD_WIRE_WATCH_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 enum {

@@ -5,8 +5,6 @@
 #ifndef LEASEHOLD_ALLOC_INJECT_H
 #define LEASEHOLD_ALLOC_INJECT_H
 
-#include <stdbool.h>
-
 /* From now on the n-th allocation fails (1: the next one), and with `all` every one after it; 0: none fails, all are counted. */
 void inject_arm(unsigned long n, bool all);
 

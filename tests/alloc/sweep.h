@@ -4,14 +4,12 @@
 #ifndef LEASEHOLD_ALLOC_SWEEP_H
 #define LEASEHOLD_ALLOC_SWEEP_H
 
-#include <stdbool.h>
-
 /* One run: calls inject_arm(n, all) before and inject_disarm() after what is swept, and gives back all that it allocated. Returns
  * what inject_disarm() did. */
 typedef unsigned long sweep_run_fn(unsigned long n, bool all);
 
 /* Says what went wrong while the present allocation failed, and ends the program. */
-__attribute__((noreturn)) void sweep_fail(const char *what, const char *value);
+[[noreturn]] void sweep_fail(const char *what, const char *value);
 
 /* An error can only be LEASEHOLD_ERR_MEMORY. */
 void sweep_expect_memory(int result, const char *what);

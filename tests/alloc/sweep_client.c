@@ -238,7 +238,7 @@ static unsigned long run_once(unsigned long n, bool all)
         .method = "PUT", .path = "/x", .content_type = "application/json", .body = "{}", .body_size = 2, .limit_ns = LIMIT_MS * MS
     };
     static const struct transport_request watch = { .method = "GET", .path = "/x?watch=true", .limit_ns = LIMIT_MS * MS, .stream = true };
-    struct run r = { 0 };
+    struct run r = {};
     unsigned seen = atomic_load(writes_seen);
     inject_arm(n, all);
     int result = learn(&r);

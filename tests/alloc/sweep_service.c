@@ -198,7 +198,7 @@ static void end(struct run *r)
 
 static unsigned long run_once(unsigned long n, bool all)
 {
-    struct run r = { 0 };
+    struct run r = {};
     inject_arm(n, all);
     int result = live(&r);
     sweep_expect_memory(result, "another error than the documented one");

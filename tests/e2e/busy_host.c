@@ -110,10 +110,9 @@ static void run_for(long ms)
     }
 }
 
-static void on_leadership(void *user, leasehold_view *view, const char *leader, bool local)
+static void on_leadership(void *, leasehold_view *view, const char *leader, bool local)
 {
     size_t number = notifications++;
-    (void)user;
     poll(NULL, 0, (int)((number + strlen(leader)) % 20));
     if (local && number % 5 == 0) {
         leasehold_view_stop(view);
@@ -121,9 +120,8 @@ static void on_leadership(void *user, leasehold_view *view, const char *leader, 
     }
 }
 
-static void on_members(void *user, leasehold_view *view, leasehold_members *members)
+static void on_members(void *, leasehold_view *, leasehold_members *members)
 {
-    (void)user, (void)view;
     members_seen += leasehold_members_count(members);
 }
 
@@ -329,9 +327,8 @@ static void restart_cluster(struct choice c)
     leasehold_cluster_start(cluster);
 }
 
-static void free_cluster(struct choice c)
+static void free_cluster(struct choice)
 {
-    (void)c;
     cluster = leasehold_cluster_unref(cluster);
 }
 

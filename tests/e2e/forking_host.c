@@ -43,15 +43,13 @@ static pid_t fork_once(void)
     return child;
 }
 
-static void on_signal(int number)
+static void on_signal(int)
 {
-    (void)number;
     fork_once();
 }
 
-static void on_log(void *user, int level, const char *text)
+static void on_log(void *, int level, const char *)
 {
-    (void)user, (void)text;
     if (mode_is("log") && level <= LEASEHOLD_LOG_INFO)
         fork_once();
     pthread_mutex_lock(&interpreter);
@@ -141,7 +139,7 @@ int main(int argc, char **argv)
         terms += run_briefly(service);
 
     is_over = true;
-    setitimer(ITIMER_REAL, &(struct itimerval){ 0 }, NULL);
+    setitimer(ITIMER_REAL, &(struct itimerval){}, NULL);
     for (unsigned i = 0; i < thread_count; i++)
         pthread_join(threads[i], NULL);
     leasehold_service_unref(service);

@@ -22,13 +22,12 @@ struct work {
 
 static volatile sig_atomic_t asked_to_go;
 
-static void go(int number)
+static void go(int)
 {
-    (void)number;
     asked_to_go = 1;
 }
 
-static void __attribute__((noreturn)) fail(const char *what, const char *why)
+[[noreturn]] static void fail(const char *what, const char *why)
 {
     fprintf(stderr, "library_stamper: %s: %s\n", what, why);
     exit(111);

@@ -21,9 +21,8 @@ static void must(int result, const char *what)
     }
 }
 
-static void on_log(void *user, int level, const char *text)
+static void on_log(void *, int level, const char *text)
 {
-    (void)user;
     if (level <= LEASEHOLD_LOG_WARNING)
         fprintf(stderr, "%s\n", text);
 }

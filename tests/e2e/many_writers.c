@@ -7,7 +7,6 @@
  * That many writers lose no term of the usual length either is shown on a virtual clock, in tests/unit/election/test_writers.c. */
 #include <leasehold/leasehold.h>
 #include <poll.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -16,7 +16,7 @@ int main(int argc, char **argv)
 {
     FILE *report = argc == 2 ? fopen(argv[1], "we") : NULL;
     FILE *status = fopen("/proc/self/status", "re");
-    uint64_t scheduling[SCHED_ATTR_WORDS] = { 0 };
+    uint64_t scheduling[SCHED_ATTR_WORDS] = {};
     int death_signal = 0, subreaper = 0;
 
     if (!report || !status || prctl(PR_GET_PDEATHSIG, &death_signal) != 0 || prctl(PR_GET_CHILD_SUBREAPER, &subreaper) != 0 ||

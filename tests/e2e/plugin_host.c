@@ -4,7 +4,6 @@
 #include <jansson.h>
 #include <netdb.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <string.h>
 #include <sys/syscall.h>
@@ -39,12 +38,8 @@ EXPORT json_t *json_object(void)
 }
 
 /* Sends nothing, and fails only after the plugin is unloaded. */
-EXPORT int getaddrinfo(const char *name, const char *service, const struct addrinfo *req, struct addrinfo **pai)
+EXPORT int getaddrinfo(const char *, const char *, const struct addrinfo *, struct addrinfo **)
 {
-    (void)name;
-    (void)service;
-    (void)req;
-    (void)pai;
     lookup_thread = syscall(SYS_gettid);
     while (plays("lookup") && !is_unloaded)
         usleep(POLL_US);

@@ -3,7 +3,6 @@
 #ifndef LEASEHOLD_TESTS_STAMP_H
 #define LEASEHOLD_TESTS_STAMP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <time.h>

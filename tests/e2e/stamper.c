@@ -12,7 +12,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -35,13 +34,13 @@ struct settings {
 
 static long long shared_number; /* 0: each process has its own, the pid */
 
-static void __attribute__((noreturn)) fail(const char *what)
+[[noreturn]] static void fail(const char *what)
 {
     fprintf(stderr, "stamper: %s: %s\n", what, strerror(errno));
     exit(111);
 }
 
-static void __attribute__((noreturn)) stamp(int fd, int64_t end_ns, int code, bool busy)
+[[noreturn]] static void stamp(int fd, int64_t end_ns, int code, bool busy)
 {
     const char *identity = getenv("LEASEHOLD_IDENTITY");
 

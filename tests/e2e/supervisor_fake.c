@@ -372,7 +372,7 @@ static bool take_value(struct settings *s, const char *name, char *value)
     } else if (strcmp(name, "--run-as") == 0) {
         static struct user user;
         s->options.as = &user;
-        return user_find(value, &user, (char[MESSAGE_MAX]){ 0 }) == 0;
+        return user_find(value, &user, (char[MESSAGE_MAX]){}) == 0;
     } else if (strcmp(name, "--start-file") == 0)
         s->start_file = value;
     else if (strcmp(name, "--act-file") == 0)

@@ -114,7 +114,7 @@ WRAP(int, timerfd_settime, (int fd, int flags, const struct itimerspec *spec, st
         return __real_timerfd_settime(fd, flags, spec, old);
 
     alarms_ns[fd] = time_of(spec);
-    int result = __real_timerfd_settime(fd, 0, &(struct itimerspec){ 0 }, old);
+    int result = __real_timerfd_settime(fd, 0, &(struct itimerspec){}, old);
     follow_clock();
     return result;
 }
@@ -131,18 +131,16 @@ static void follow_clock(void)
             __real_timerfd_settime(fd, TFD_TIMER_ABSTIME, &long_ago, NULL);
 }
 
-static void on_tick(int signal)
+static void on_tick(int)
 {
     int error = errno;
-    (void)signal;
     follow_clock();
     board->signals_handled++;
     errno = error;
 }
 
-static void __attribute__((noreturn)) hang(int signal)
+[[noreturn]] static void hang(int)
 {
-    (void)signal;
     board->signals_handled++;
     for (;;)
         pause();
@@ -305,10 +303,9 @@ static struct supervisor_message parse(char *text)
     return m;
 }
 
-static void relay(void *user, int keeper_fd)
+static void relay(void *, int keeper_fd)
 {
-    struct supervisor_message m = { 0 };
-    (void)user;
+    struct supervisor_message m = {};
 
     dprintf(test_fd, "ready");
     while (m.kind != SUPERVISOR_DONE) {
@@ -351,7 +348,7 @@ static struct supervisor_options options_for(char **command, const char *path)
         options.release_timeout_ns = LIFE_MAX_S * NS_PER_S;
     if (word("stop-signal="))
         options.stop_signal = (int)strtol(word("stop-signal="), NULL, 10);
-    if (word("run-as=") && user_find(word("run-as="), &user, (char[MESSAGE_MAX]){ 0 }) == 0)
+    if (word("run-as=") && user_find(word("run-as="), &user, (char[MESSAGE_MAX]){}) == 0)
         options.as = &user;
     if (word("interval="))
         options.interval_ns = strtoll(word("interval="), NULL, 10);

@@ -76,9 +76,8 @@ static void must_take_our_records(const json_t *object)
     must_survive(object, &release, ours.holder);
 }
 
-static void must_be_a_key(void *user, const char *group)
+static void must_be_a_key(void *, const char *group)
 {
-    (void)user;
     MUST(strlen(group) > 0 && strlen(group) <= 253);
 }
 

@@ -10,7 +10,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     char *text = fuzz_text(data, size);
     for (unsigned i = 0; i < 2; i++) {
         char reason[KUBE_EXEC_REASON_MAX] = "";
-        struct kube_exec_answer answer = { 0 };
+        struct kube_exec_answer answer = {};
         int result = kube_exec_answer_parse(versions[i], text, size, &answer, reason);
         if (result != 0) {
             MUST(result == LEASEHOLD_ERR_PROTOCOL && reason[0] && !strpbrk(reason, "\n\r\x1b"));

@@ -87,7 +87,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     size_t half = parting ? (size_t)(parting - text) + 1 : size / 2;
     for (unsigned i = 0; i < 5; i++) {
         char sentence[MESSAGE_MAX] = "";
-        struct kubeconfig k = { 0 };
+        struct kubeconfig k = {};
         const struct kubeconfig_source sources[] = { { "FILE1", text, half }, { "FILE2", text + half, size - half } };
         const struct kubeconfig_source whole = { "FILE", text, size };
         int result = kubeconfig_parse("FILES", i < 4 ? &whole : sources, i < 4 ? 1 : 2, &choices[i % 4], &k, sentence);

@@ -53,7 +53,7 @@ static void apply(const json_t *document, const json_t *patch)
 {
     const struct store_options options = { .first_version = 1, .seed = 1 };
     struct store_request r = { .verb = STORE_CREATE, .resource = STORE_PODS, .namespace_ = "default", .body = document };
-    struct store_answer answer = { 0 };
+    struct store_answer answer = {};
     struct store *store = store_open(&options, 0);
 
     store_handle(store, &r, 0, &answer);

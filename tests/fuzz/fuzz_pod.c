@@ -6,10 +6,8 @@
 #include "wire/object.h"
 #include "wire/pod.h"
 
-static void *resize(void *user, void *memory, size_t old_size, size_t size)
+static void *resize(void *, void *memory, size_t, size_t size)
 {
-    (void)user;
-    (void)old_size;
     if (size > 0)
         return realloc(memory, size);
     free(memory);

@@ -25,7 +25,7 @@ static void note(struct told *told, const struct watch_event *event)
 static struct told decode(const uint8_t *data, size_t size, size_t cut)
 {
     struct told told = { .digest = DIGEST_START };
-    struct watch_decoder d = { 0 };
+    struct watch_decoder d = {};
     struct watch_event event;
     for (size_t at = 0; at < size && told.end == 0; at += cut) {
         told.end = watch_decoder_feed(&d, (const char *)data + at, size - at < cut ? size - at : cut);

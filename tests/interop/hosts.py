@@ -41,7 +41,7 @@ class Hosts:
     def compile(self, source, *flags):
         plugin = self.folder / f"{source.stem}.so"
         library = shutil.copy(LIBRARY, self.folder)  # where the server's user can read it
-        output("cc", "-shared", "-fPIC", "-Wall", "-Wextra", "-Werror", f"-I{REPOSITORY}/include", *flags, source, library,
+        output("cc", "-std=gnu23", "-shared", "-fPIC", "-Wall", "-Wextra", "-Werror", f"-I{REPOSITORY}/include", *flags, source, library,
                f"-Wl,-rpath,{self.folder}", "-o", plugin)
         return plugin
 

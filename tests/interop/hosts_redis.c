@@ -23,9 +23,8 @@ static uint64_t timer;
 static FILE *stamps;
 static bool was_leading;
 
-static void log_line(void *user, int level, const char *line)
+static void log_line(void *, int level, const char *line)
 {
-    (void)user;
     if (level <= LEASEHOLD_LOG_INFO)
         fprintf(stderr, "%s\n", line);
 }
@@ -76,9 +75,8 @@ int RedisModule_OnLoad(struct redis *redis)
     return create_command(redis, "reports.stop", stop_ticks, "", 0, 0, 0);
 }
 
-int RedisModule_OnUnload(struct redis *redis)
+int RedisModule_OnUnload(struct redis *)
 {
-    (void)redis;
     leasehold_group_unref(group);
     leasehold_service_unref(service);
     return fclose(stamps) != 0;

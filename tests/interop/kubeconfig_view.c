@@ -6,9 +6,8 @@
 
 #include "kube/config.h"
 
-static const char *environment(void *user, const char *name)
+static const char *environment(void *, const char *name)
 {
-    (void)user;
     return getenv(name);
 }
 

@@ -3,7 +3,6 @@
  * The option log_path would not be enough: some tests clear the environment, and beside ASan, gcc's UBSan ignores it. */
 #include <errno.h>
 #include <fcntl.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <sys/syscall.h>
 #include <unistd.h>

@@ -34,7 +34,7 @@ static void stay(void *value)
 /* Uses the thread's state of the resolver as getaddrinfo() does, but with our name server in place of the machine's. */
 static void *ask(void *unused)
 {
-    unsigned char question[NS_HFIXEDSZ] = { 0 }, answer[NS_PACKETSZ];
+    unsigned char question[NS_HFIXEDSZ] = {}, answer[NS_PACKETSZ];
     _res = (struct __res_state){ .options = RES_INIT, .retrans = PATIENCE_S, .retry = 1, .nscount = 1, .nsaddr_list = { server } };
     _res._vcsock = -1;
     BUG_UNLESS(res_nsend(&_res, question, sizeof question, answer, sizeof answer) > 0);

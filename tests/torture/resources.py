@@ -46,8 +46,8 @@ class Wall:
             self.why = "a sanitizer's library must be loaded first"
             return
         try:
-            subprocess.run([os.environ.get("CC", "cc"), "-shared", "-fPIC", "-O1", "-o", self.library, REPOSITORY / "tests" / "torture" / "wall_step.c"],
-                           check=True, capture_output=True, text=True)
+            subprocess.run([os.environ.get("CC", "cc"), "-std=gnu23", "-shared", "-fPIC", "-O1", "-o", self.library,
+                            REPOSITORY / "tests" / "torture" / "wall_step.c"], check=True, capture_output=True, text=True)
         except (OSError, subprocess.CalledProcessError) as error:
             self.why = f"the library that steps the clock does not build: {error}"
             return

@@ -38,11 +38,10 @@ int clock_gettime(clockid_t clock, struct timespec *now)
     return (int)result;
 }
 
-int gettimeofday(struct timeval *restrict now, void *restrict zone)
+int gettimeofday(struct timeval *restrict now, void *restrict)
 {
     struct timespec exact;
 
-    (void)zone;
     clock_gettime(CLOCK_REALTIME, &exact);
     now->tv_sec = exact.tv_sec;
     now->tv_usec = exact.tv_nsec / 1000;

@@ -132,17 +132,15 @@ struct probe {
     bool has_whole_events; /* data has arrived, and ends with the end of an event */
 };
 
-static void on_probe_open(void *user, leasehold_time received)
+static void on_probe_open(void *user, leasehold_time)
 {
     struct probe *probe = user;
-    (void)received;
     probe->is_open = true;
 }
 
-static void on_probe_data(void *user, const char *data, size_t size, leasehold_time received)
+static void on_probe_data(void *user, const char *data, size_t size, leasehold_time)
 {
     struct probe *probe = user;
-    (void)received;
     if (size > 0)
         probe->has_whole_events = data[size - 1] == '\n';
 }
@@ -187,7 +185,7 @@ void api_answer_clear(struct api_answer *answer)
 
 int api_complain(const char *command, const struct api *api, const struct dialect *d, const char *verb, const struct api_answer *answer)
 {
-    struct status status = { 0 };
+    struct status status = {};
     char message[1024];
     bool is_status = answer->status != 0 && status_parse(answer->body, answer->size, &status) == 0;
     right_explain_refusal(&(struct right){ verb, d->api_group, d->resource, .namespace_ = api_namespace(api) }, &status, message,

@@ -3,7 +3,6 @@
 #define LEASEHOLD_CLI_CLIENT_LOCK_VIEW_H
 
 #include <leasehold/leasehold.h>
-#include <stdbool.h>
 
 /* Begin with all fields zero. */
 struct lock_view {

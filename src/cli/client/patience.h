@@ -31,6 +31,6 @@ int patience_await_plugin(int fd, bool (*dispatch)(void *connection), void *conn
 /* Blocks the signals that end a command, in a foreign image also the usual STOPSIGNALs. Returns a signalfd for them, or -1 with errno. */
 int patience_signal_fd(bool has_foreign_image);
 /* Ends this process with a signal that was blocked until now. */
-void patience_end_by(int signal) __attribute__((noreturn));
+[[noreturn]] void patience_end_by(int signal);
 
 #endif

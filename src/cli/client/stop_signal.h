@@ -11,8 +11,6 @@
 #ifndef LEASEHOLD_CLI_CLIENT_STOP_SIGNAL_H
 #define LEASEHOLD_CLI_CLIENT_STOP_SIGNAL_H
 
-#include <stdbool.h>
-
 #include "base/message.h"
 
 #define STOP_SIGNAL_CHECK "stop" /* the name of the finding of `doctor` */

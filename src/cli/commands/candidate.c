@@ -21,10 +21,10 @@
 #include "service/group.h"
 
 /* If events have not been read for this long, their reader does not know whether this candidate leads. */
-#define UNREAD_NS (10 * NS_PER_S)
-#define CHECK_AGAIN_NS (500 * NS_PER_MS)
-#define CHECK_SOON_NS (10 * NS_PER_MS)
-#define LAST_EVENTS_NS (1 * NS_PER_S)
+constexpr int64_t UNREAD_NS = 10 * NS_PER_S;
+constexpr int64_t CHECK_AGAIN_NS = 500 * NS_PER_MS;
+constexpr int64_t CHECK_SOON_NS = 10 * NS_PER_MS;
+constexpr int64_t LAST_EVENTS_NS = 1 * NS_PER_S;
 
 struct follower {
     struct session *session;
@@ -215,7 +215,7 @@ static bool has_reader(int fd)
 static int campaign(const struct arguments *a, struct session *s, leasehold_group *g, int listening, bool is_followed,
                     struct health *health)
 {
-    struct election_settings election = { 0 };
+    struct election_settings election = {};
     char message[MESSAGE_MAX];
     BUG_UNLESS(options_election(a->options, &election, message) == 0); /* the group has accepted them */
     struct grants grants = GRANTS_NEW(election.stop_timeout_ns);

@@ -35,7 +35,7 @@ struct dev {
 /* ---- CMD ---- */
 
 /* Runs in the child, and executes CMD in an environment that names the server. If that fails, writes the reason to `report`. */
-static void __attribute__((noreturn)) become_command(const struct dev *d, pid_t parent, int report)
+[[noreturn]] static void become_command(const struct dev *d, pid_t parent, int report)
 {
     /* end CMD when this process is killed, since its API server is then gone */
     prctl(PR_SET_PDEATHSIG, SIGTERM);

@@ -10,7 +10,7 @@
 #include "cli/output/text.h"
 
 enum { FLAG_TIMEOUT, FLAGS };
-#define TIMEOUT_NS (10 * NS_PER_S)
+constexpr int64_t TIMEOUT_NS = 10 * NS_PER_S;
 
 const struct setting members_flags[FLAGS + 1] = {
     [FLAG_TIMEOUT] = { "timeout", 0, "DURATION", .help = "give up after this long [10s]" },

@@ -25,15 +25,15 @@
 
 enum { FLAG_TIMEOUT, FLAG_TO, FLAGS };
 enum { TERM_IS_OVER = -1 }; /* not an exit code: another term has begun, so start again with that one */
-#define TIMEOUT_NS (60 * NS_PER_S)
-#define POLL_NS (100 * NS_PER_MS)
-#define SOON_NS (5 * NS_PER_MS) /* the pause before the first check for an answer, which takes two round trips */
+constexpr int64_t TIMEOUT_NS = 60 * NS_PER_S;
+constexpr int64_t POLL_NS = 100 * NS_PER_MS;
+constexpr int64_t SOON_NS = 5 * NS_PER_MS; /* the pause before the first check for an answer, which takes two round trips */
 /* Another candidate acquires a released lock within a few round trips. If none has after this time, there may be none. */
-#define FREE_NS (500 * NS_PER_MS)
-#define QUIET_NS (10 * NS_PER_S) /* a shorter wait for a leader's work needs no explanation */
-#define OFFER_MIN_NS (5 * NS_PER_S)
-#define OFFER_USUAL_NS (15 * NS_PER_S) /* without --timeout; a lease that has grown with the time to stop delays no answer */
-#define WITHDRAW_NS (2 * NS_PER_S)
+constexpr int64_t FREE_NS = 500 * NS_PER_MS;
+constexpr int64_t QUIET_NS = 10 * NS_PER_S; /* a shorter wait for a leader's work needs no explanation */
+constexpr int64_t OFFER_MIN_NS = 5 * NS_PER_S;
+constexpr int64_t OFFER_USUAL_NS = 15 * NS_PER_S; /* without --timeout; a lease that has grown with the time to stop delays no answer */
+constexpr int64_t WITHDRAW_NS = 2 * NS_PER_S;
 
 #define TIMEOUT_HELP "how long to wait for the handover; without this option, also for as long as the leader is stopping [60s]"
 
@@ -96,7 +96,7 @@ static bool patch(const struct client *c, const struct handover *h, int64_t time
 
 static int write_request(const struct client *c, const struct handover *h)
 {
-    struct api_answer answer = { 0 };
+    struct api_answer answer = {};
     if (!patch(c, h, c->until_ns - now_ns(), &answer)) {
         cli_log(c->command, "out of memory");
         return EXIT_FAILED;
@@ -266,7 +266,7 @@ static int read_lock(const struct client *c, int64_t timeout_ns, bool complains,
 {
     struct api_answer answer;
     json_t *object = NULL;
-    *ret = (struct handover){ 0 };
+    *ret = (struct handover){};
     api_request(c->api, "GET", c->path, NULL, NULL, timeout_ns, &answer);
     int code = answer.status == 200 && object_parse(answer.body, answer.size, &object) == 0 ? EXIT_OK : EXIT_FAILED;
     if (code != EXIT_OK && complains)
@@ -353,8 +353,8 @@ static int offer(const struct client *c, struct session *s, const leasehold_grou
     }
     /* Keep a request for this term: the leader is already carrying it out, and it names the next leader. */
     if (before.token < c->request.token)
-        before = (struct handover){ 0 };
-    before.offer = (struct handover_offer){ 0 };
+        before = (struct handover){};
+    before.offer = (struct handover_offer){};
     h = before;
     h.offer.token = c->request.token;
     h.offer.inexact = c->request.inexact;

@@ -10,10 +10,10 @@
 #include "wire/handover.h"
 
 enum { FLAG_FOR, FLAG_TIMEOUT, FLAGS };
-#define POLL_NS (100 * NS_PER_MS)
+constexpr int64_t POLL_NS = 100 * NS_PER_MS;
 /* A candidate that is just starting creates its lock within this time, so a hint would mislead. */
-#define HINT_NS (5 * NS_PER_S)
-#define TIMEOUT_NS (30 * NS_PER_S)
+constexpr int64_t HINT_NS = 5 * NS_PER_S;
+constexpr int64_t TIMEOUT_NS = 30 * NS_PER_S;
 
 const struct setting wait_flags[FLAGS + 1] = {
     [FLAG_FOR] = { "for", 0, "leader|holder=NAME|none", .help = "wait for any leader, for this leader, or until nobody leads" },

@@ -124,7 +124,7 @@ static int wait_and_execute(char **command)
     if (variables)
         execvpe(command[0], command, variables);
     cli_log("wait-turn", "cannot execute %s with the variables of its term: %s", command[0],
-            program_error_text(command[0], errno, (char[MESSAGE_MAX]){ 0 }));
+            program_error_text(command[0], errno, (char[MESSAGE_MAX]){}));
     free(variables);
     return end_program(SUPERVISOR_EXIT_NOT_EXECUTABLE);
 }

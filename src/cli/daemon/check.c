@@ -103,10 +103,9 @@ void check_describe(const struct subprocess_result *result, char ret[CHECK_REASO
     snprintf(ret, CHECK_REASON_MAX, "%s%s%s", how, result->complaint[0] ? ", " : "", result->complaint);
 }
 
-static void on_end(void *user, const struct subprocess_result *result, leasehold_time now)
+static void on_end(void *user, const struct subprocess_result *result, leasehold_time)
 {
     struct check *c = user;
-    (void)now;
     check_describe(result, c->last_failure);
     take_result(c, result->end == SUBPROCESS_EXITED && result->code == 0);
 }
@@ -137,7 +136,7 @@ static void begin(void *user, leasehold_time now)
 
 int check_execute(const char *as, char **words, char message[FLAGS_MESSAGE_MAX])
 {
-    struct user user = { 0 };
+    struct user user = {};
     if (as && user_find(as, &user, message) != 0)
         return SUPERVISOR_EXIT_FAILURE;
     char *changes[USER_VARIABLES + 1] = { NULL };
@@ -147,7 +146,7 @@ int check_execute(const char *as, char **words, char message[FLAGS_MESSAGE_MAX])
     if (variables && (!as || user_become(&user) == 0))
         execvpe(words[0], words, variables);
     flags_error(message, "cannot run %s%s%s: %s", words[0], as ? " as user " : "", as ? as : "",
-                program_error_text(words[0], errno, (char[MESSAGE_MAX]){ 0 }));
+                program_error_text(words[0], errno, (char[MESSAGE_MAX]){}));
     free(variables);
     return SUPERVISOR_EXIT_NOT_EXECUTABLE;
 }

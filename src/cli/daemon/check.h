@@ -11,9 +11,9 @@
 #include "cli/daemon/health.h"
 #include "io/subprocess.h"
 
-#define SHELL "/bin/sh"                   /* runs the commands of --check and --cleanup. An image without it needs the path of a program */
-#define CHECK_INTERVAL_NS (10 * NS_PER_S) /* --check-interval */
-#define CHECK_INTERVAL_MIN_NS (100 * NS_PER_MS)
+#define SHELL "/bin/sh" /* runs the commands of --check and --cleanup. An image without it needs the path of a program */
+constexpr int64_t CHECK_INTERVAL_NS = 10 * NS_PER_S; /* --check-interval */
+constexpr int64_t CHECK_INTERVAL_MIN_NS = 100 * NS_PER_MS;
 #define CHECK_INTERVAL_FLAG { "check-interval", 0, "DURATION", .help = "time between two checks, and the time limit of a check [10s]" }
 enum { CHECK_FAILURES = 3, CHECK_FAILURES_MAX = 1000 }; /* --check-failures */
 

@@ -87,7 +87,7 @@ static char *lost_line(const struct event_output *out, size_t *ret_size)
 /* ---- a reader that may be slow ---- */
 
 /* How long to wait for a line that is too long for a single write to a pipe. In most cases its error is then known at once. */
-#define READER_PATIENCE_NS (100 * NS_PER_MS)
+constexpr int64_t READER_PATIENCE_NS = 100 * NS_PER_MS;
 
 /* The thread that writes lines for which the pipe has no room. There is only one, since a process writes its events to only one
  * descriptor. */

@@ -4,7 +4,6 @@
 #ifndef LEASEHOLD_CLI_DAEMON_HEALTH_H
 #define LEASEHOLD_CLI_DAEMON_HEALTH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum health_state {

@@ -32,7 +32,7 @@ static void print_port(const char *command, int fd)
         struct sockaddr any;
         struct sockaddr_in v4;
         struct sockaddr_in6 v6;
-    } bound = { 0 };
+    } bound = {};
     socklen_t size = sizeof bound;
     if (getsockname(fd, &bound.any, &size) == 0)
         cli_log(command, "--http: serving on port %d", ntohs(bound.any.sa_family == AF_INET6 ? bound.v6.sin6_port : bound.v4.sin_port));

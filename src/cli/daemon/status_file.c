@@ -16,7 +16,7 @@
 #include "wire/object.h"
 
 /* How long the end of the process may be delayed by a hanging disk. */
-#define LAST_WRITE_NS (1 * NS_PER_S)
+constexpr int64_t LAST_WRITE_NS = 1 * NS_PER_S;
 
 enum state { STARTING, STANDBY, LEADING, STOPPING, PAUSED, STOPPED };
 static const char *const state_names[] = { "starting", "standby", "leading", "stopping", "paused", "stopped" };

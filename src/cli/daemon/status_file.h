@@ -4,7 +4,6 @@
 #ifndef LEASEHOLD_CLI_DAEMON_STATUS_FILE_H
 #define LEASEHOLD_CLI_DAEMON_STATUS_FILE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

@@ -11,7 +11,7 @@
 #include "wire/status.h"
 
 /* How long the Pod of `preflight` retries its first request. */
-#define LATE_NETWORK_NS (20 * NS_PER_S)
+constexpr int64_t LATE_NETWORK_NS = 20 * NS_PER_S;
 #define SELF_REVIEWS "/apis/authentication.k8s.io/v1/selfsubjectreviews"
 
 static bool is_loopback(const char *host)

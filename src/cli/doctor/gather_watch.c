@@ -10,13 +10,13 @@
 #define SHORT_WATCH "&timeoutSeconds=1"
 #define EMPTY_WATCH "&labelSelector=leasehold-no-such-label"
 /* How long to wait for the event with the present state of the lock. After a longer wait, renewals could fill the buffer of a proxy. */
-#define FIRST_EVENT_NS (3 * NS_PER_S)
+constexpr int64_t FIRST_EVENT_NS = 3 * NS_PER_S;
 
 /* Watches the lock for a second. Such a watch passes any proxy, since it ends. Returns true if it is answered, and has no event. */
 static bool try_short_watch(struct examination *x, const char *path)
 {
     struct api_answer answer;
-    struct watch_decoder decoder = { 0 };
+    struct watch_decoder decoder = {};
     struct watch_event event;
     struct status status;
 

@@ -68,7 +68,7 @@ static bool leads_to_volume(const char *folder, const char *command)
         return false;
 
     for (const char *mounts = getenv(PREFLIGHT_FOLDERS_VARIABLE); next_part(&mounts, ':', mount) && mount[0];) {
-        struct walk to_volume = { 0 }, to_command = { .goal = to_volume.place };
+        struct walk to_volume = {}, to_command = { .goal = to_volume.place };
         follow(&to_volume, mount);
         if (follow(&to_command, here) || follow(&to_command, folder) || follow(&to_command, command))
             return true;

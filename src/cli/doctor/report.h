@@ -2,7 +2,6 @@
 #ifndef LEASEHOLD_CLI_DOCTOR_REPORT_H
 #define LEASEHOLD_CLI_DOCTOR_REPORT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define DOCTOR_LABEL_ADVICE "without the label, a Service reaches no Pod: see docs/troubleshooting.md#a-webhook-rejects-the-label"

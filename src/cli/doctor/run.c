@@ -17,7 +17,7 @@
 #include "settings/stop_time.h"
 #include "supervisor/user.h"
 
-_Static_assert((int)DOCTOR_GROUPS_MAX >= (int)ONE_OF_MAX, "doctor examines all groups of --one-of");
+static_assert((int)DOCTOR_GROUPS_MAX >= (int)ONE_OF_MAX, "doctor examines all groups of --one-of");
 
 enum { WORDS_MAX = 4096 }; /* longer command lines and environments are ignored */
 

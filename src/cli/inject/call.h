@@ -20,7 +20,7 @@ enum {
     FLAG_LIVE,
     INJECT_FLAGS
 };
-_Static_assert((int)INJECT_FLAGS <= (int)FLAGS_MAX, "struct arguments has room for all values");
+static_assert((int)INJECT_FLAGS <= (int)FLAGS_MAX, "struct arguments has room for all values");
 
 struct call {
     const struct arguments *arguments;

@@ -11,7 +11,7 @@
 #include "settings/long_lease.h"
 #include "settings/stop_time.h"
 
-_Static_assert((int)INJECT_LONG_STOP_S == (int)STOP_TIME_RESERVE_MAX_S, "the risk begins where the lease stops growing");
+static_assert((int)INJECT_LONG_STOP_S == (int)STOP_TIME_RESERVE_MAX_S, "the risk begins where the lease stops growing");
 
 /* ---- what `run` needs ---- */
 

@@ -5,7 +5,6 @@
 #define LEASEHOLD_CLI_INJECT_ESCALATION_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 struct escalation {
     json_t *user;    /* a string */

@@ -3,7 +3,6 @@
 #define LEASEHOLD_CLI_INJECT_LOCK_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "base/message.h"
 

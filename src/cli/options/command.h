@@ -6,7 +6,6 @@
 
 #include <leasehold/leasehold.h>
 #include <limits.h>
-#include <stdbool.h>
 
 #include "settings/options.h"
 

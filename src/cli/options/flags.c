@@ -268,7 +268,7 @@ static bool complete_flag(struct arguments *a, const struct setting *flag)
 
 bool flags_complete(struct arguments *a)
 {
-    struct configured output = { 0 }, verbose = { 0 };
+    struct configured output = {}, verbose = {};
     for (const struct setting *f = a->command->flags; f && f->name; f++)
         if (!complete_flag(a, f))
             return false;

@@ -75,7 +75,7 @@ static const struct rule rules[] = {
     { "all", "--certificate-authority", RULE_IDLE_WITH, "--certificate-authority-data", NULL },
     { "all", "--client-certificate", RULE_IDLE_WITH, "--client-certificate-data", NULL },
     { "all", "--client-key", RULE_IDLE_WITH, "--client-key-data", NULL },
-    { 0 },
+    {},
 };
 
 static const char *const verbs[RULE_KINDS] = {

@@ -18,7 +18,7 @@ const struct result results_for_cmd[] = {
       "with --warm: descriptor to which CMD writes a newline once it has loaded; CMD must first check that the descriptor is a pipe" },
     { "KUBECONFIG", "dev", "temporary kubeconfig for this server" },
     { "LEASEHOLD_DEV_URL", "dev", "URL of this server" },
-    { 0 },
+    {},
 };
 
 const struct result results_for_check[] = {
@@ -26,7 +26,7 @@ const struct result results_for_check[] = {
     { "LEASEHOLD_SLOT", "run", "with --slots: number of the slot" },
     { "LEASEHOLD_WORKER", "run", "`running`, or `stopped` after failed checks have stopped CMD" },
     { "LEASEHOLD_WORKER", "candidate sidecar", "always `running`" },
-    { 0 },
+    {},
 };
 
 const struct result results_statuses[] = {
@@ -67,5 +67,5 @@ const struct result results_statuses[] = {
     { "128+N", "run dev", "signal N has ended CMD" },
     { "128+N", "candidate sidecar", "a second signal, N, has ended the command before it released the lock" },
     { "128+N", "status members wait resign transfer", "signal N has ended the command" },
-    { 0 },
+    {},
 };

@@ -4,7 +4,6 @@
 #ifndef LEASEHOLD_CLI_OUTPUT_FILE_H
 #define LEASEHOLD_CLI_OUTPUT_FILE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/message.h"

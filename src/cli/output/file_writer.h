@@ -2,7 +2,6 @@
 #ifndef LEASEHOLD_CLI_OUTPUT_FILE_WRITER_H
 #define LEASEHOLD_CLI_OUTPUT_FILE_WRITER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct file_writer;

@@ -3,14 +3,13 @@
 #ifndef LEASEHOLD_CLI_OUTPUT_REPEATS_H
 #define LEASEHOLD_CLI_OUTPUT_REPEATS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/time.h"
 
 enum { REPEATS_LINES = 16 }; /* lines remembered; a further one replaces the oldest */
-#define REPEATS_FIRST_NS (60 * NS_PER_S)
-#define REPEATS_MAX_NS (3600 * NS_PER_S)
+constexpr int64_t REPEATS_FIRST_NS = 60 * NS_PER_S;
+constexpr int64_t REPEATS_MAX_NS = 3600 * NS_PER_S;
 
 /* Start with all fields zero. */
 struct repeats {

@@ -42,7 +42,7 @@ static void print_row(const struct table_cell *cells, size_t columns, const size
 
 int table_print(struct table *t, FILE *to)
 {
-    size_t widths[TABLE_COLUMNS_MAX] = { 0 };
+    size_t widths[TABLE_COLUMNS_MAX] = {};
     for (size_t i = 0; i < t->count; i++) {
         size_t width = text_width(t->cells[i].text);
         if (width > widths[i % t->columns])

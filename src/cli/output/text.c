@@ -87,7 +87,7 @@ void text_let_signals_end(void)
 
 /* ---- durations ---- */
 
-_Static_assert((int)TEXT_AGE_SIZE >= (int)TIME_TEXT_DURATION_SIZE, "an age has room");
+static_assert((int)TEXT_AGE_SIZE >= (int)TIME_TEXT_DURATION_SIZE, "an age has room");
 
 void text_age(int64_t us, char ret[TEXT_AGE_SIZE])
 {

@@ -4,7 +4,6 @@
 #ifndef LEASEHOLD_CLI_OUTPUT_TEXT_H
 #define LEASEHOLD_CLI_OUTPUT_TEXT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

@@ -3,7 +3,6 @@
 #define LEASEHOLD_CLI_OUTPUT_WRITER_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The first member of each kind of writer. The mutex protects all of it. Threads never hold the mutex during a system call that may

@@ -3,7 +3,6 @@
 #define LEASEHOLD_CLI_PREFLIGHT_ABSENT_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* True if the Pod names this ServiceAccount, Secret or ConfigMap. */
 bool absent_is_used(json_t *pod, json_t *object);

@@ -3,7 +3,6 @@
 #define LEASEHOLD_CLI_PREFLIGHT_FACTS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct facts {

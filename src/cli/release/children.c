@@ -4,7 +4,7 @@
 
 /* How long the kernel, or `leasehold run` as PID 1, may need to kill all other processes of the container: the assumption of
  * docs/safety.md, as for the kill margin. */
-#define KILL_MARGIN_NS (500 * NS_PER_MS)
+constexpr int64_t KILL_MARGIN_NS = 500 * NS_PER_MS;
 
 /* Forgets the processes that were not part of the container of a PID 1. Returns false if none is left. */
 static bool keep_those_of_init(struct local_lock_claims *claims)

@@ -8,7 +8,7 @@
 #include "cli/release/internal.h"
 #include "settings/locks.h"
 
-_Static_assert((int)OPERANDS_MAX >= (int)SLOTS_MAX, "all slots of a candidate can be named");
+static_assert((int)OPERANDS_MAX >= (int)SLOTS_MAX, "all slots of a candidate can be named");
 
 const struct setting release_flags[FLAGS + 1] = {
     [FLAG_KEEP_RUNNING] = { "keep-running", 0, NULL,

@@ -9,8 +9,8 @@
 #include "wire/handover.h"
 #include "wire/object.h"
 
-#define LONGEST_LOOK_NS (10000 * NS_PER_MS) /* with a long lease, we do not wait for a renewal */
-#define HEIRS_LEARN_NS (1000 * NS_PER_MS)   /* until the heirs know of a request to hand over */
+constexpr int64_t LONGEST_LOOK_NS = 10000 * NS_PER_MS; /* with a long lease, we do not wait for a renewal */
+constexpr int64_t HEIRS_LEARN_NS = 1000 * NS_PER_MS;   /* until the heirs know of a request to hand over */
 
 static int64_t look_ns(const struct record *held)
 {
@@ -47,7 +47,7 @@ static int begin_declared(struct release *r, const char *group, const struct rec
 /* Makes the heirs stop promising, and waits until their promises have ended. */
 static int end_promises(struct release *r, const char *group, const char *path, json_t *object, const struct record *held)
 {
-    struct record_version version = { 0 };
+    struct record_version version = {};
     struct handover handover = { .token = held->mark.token };
     if (!handover.token && object_version(object, &version) == 0)
         handover = (struct handover){ .token = version.resource_version, .inexact = true };

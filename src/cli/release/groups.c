@@ -9,14 +9,14 @@
 #include "wire/object.h"
 #include "wire/request.h"
 
-#define FIRST_PAUSE_NS (5 * NS_PER_MS)
-#define LONGEST_PAUSE_NS (1000 * NS_PER_MS)
-#define FIRST_LIMIT_NS (2000 * NS_PER_MS) /* for one request; longer after one that was not answered in time */
+constexpr int64_t FIRST_PAUSE_NS = 5 * NS_PER_MS;
+constexpr int64_t LONGEST_PAUSE_NS = 1000 * NS_PER_MS;
+constexpr int64_t FIRST_LIMIT_NS = 2000 * NS_PER_MS; /* for one request; longer after one that was not answered in time */
 
 /* The processes that have ended do not hold the lock. But one may be an heir, see election/withdrawal.h. */
 static int withdraw(struct release *r, const char *group, const char *path, json_t *object, const struct record *record)
 {
-    struct withdrawals ended = { 0 };
+    struct withdrawals ended = {};
     withdrawals_add_ended(&ended, record, r->ended.claims.nonces, LOCAL_LOCK_PREDECESSORS);
     int added = heir_put_withdrawals(r->dialect, object, group, &ended, 0);
     if (added == 0) {

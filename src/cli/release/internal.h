@@ -15,9 +15,9 @@
 enum { FLAG_KEEP_RUNNING, FLAG_CGROUP, FLAG_CHILDREN_HOLD_LOCK, FLAG_HOLDER_IS_DEAD, FLAGS };
 enum { AGAIN = -1 }; /* not an exit code: try again after a pause */
 
-#define JUST_KILLED_NS (1000 * NS_PER_MS) /* how long processes may need to end after they were killed */
-#define LOOK_NS (20 * NS_PER_MS)
-#define LAST_NS (5000 * NS_PER_MS) /* how long TERM waits for a release under way, or for a candidate that is being killed */
+constexpr int64_t JUST_KILLED_NS = 1000 * NS_PER_MS; /* how long processes may need to end after they were killed */
+constexpr int64_t LOOK_NS = 20 * NS_PER_MS;
+constexpr int64_t LAST_NS = 5000 * NS_PER_MS; /* how long TERM waits for a release under way, or for a candidate that is being killed */
 
 /* Processes that have ended: the message of the follower. */
 struct ended {

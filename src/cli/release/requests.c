@@ -8,8 +8,8 @@
 #include "wire/object.h"
 #include "wire/request.h"
 
-#define LONGEST_LIMIT_NS (5000 * NS_PER_MS)
-#define LEAST_LIMIT_NS (100 * NS_PER_MS)
+constexpr int64_t LONGEST_LIMIT_NS = 5000 * NS_PER_MS;
+constexpr int64_t LEAST_LIMIT_NS = 100 * NS_PER_MS;
 
 void release_request(struct release *r, const char *method, const char *path, const char *body, struct api_answer *ret)
 {

@@ -23,7 +23,7 @@ struct follower {
 static void *follow(void *user)
 {
     struct follower *f = user;
-    struct ended ended = { 0 };
+    struct ended ended = {};
     char message[MESSAGE_MAX], last[MESSAGE_MAX] = "";
     for (;;) {
         local_lock_await_claim(f->path, ended.claims.nonces[0]);

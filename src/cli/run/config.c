@@ -11,16 +11,16 @@
 #include "supervisor/signals.h"
 
 enum { ONCE_EVERY_MIN_S = 2 };
-#define HEALTHY_AFTER_NS (5 * NS_PER_S)
-#define TRIAL_TIMEOUT_NS (600 * NS_PER_S) /* the default of progressDeadlineSeconds */
+constexpr int64_t HEALTHY_AFTER_NS = 5 * NS_PER_S;
+constexpr int64_t TRIAL_TIMEOUT_NS = 600 * NS_PER_S; /* the default of progressDeadlineSeconds */
 /* So long a worker counts as starting, beyond the time that its probes allow. It is the default of progressDeadlineSeconds. */
-#define START_LIMIT_NS (600 * NS_PER_S)
+constexpr int64_t START_LIMIT_NS = 600 * NS_PER_S;
 /* After a crash, each start of a job waits for the whole lease. If its scheduler ends it sooner, as after a minute, no job runs. */
-#define JOB_LEASE_MAX_NS (45 * NS_PER_S)
-#define CLEANUP_TIMEOUT_NS (2 * NS_PER_S)
-#define CLEANUP_TIMEOUT_MIN_NS (100 * NS_PER_MS)
+constexpr int64_t JOB_LEASE_MAX_NS = 45 * NS_PER_S;
+constexpr int64_t CLEANUP_TIMEOUT_NS = 2 * NS_PER_S;
+constexpr int64_t CLEANUP_TIMEOUT_MIN_NS = 100 * NS_PER_MS;
 /* With --on-outage=pause, the work is frozen between stop_at and SUPERVISOR_KILL_LEAD_NS before kill_at. */
-#define PAUSE_STOP_TIMEOUT_MIN_NS (SUPERVISOR_KILL_LEAD_NS + 100 * NS_PER_MS)
+constexpr int64_t PAUSE_STOP_TIMEOUT_MIN_NS = SUPERVISOR_KILL_LEAD_NS + 100 * NS_PER_MS;
 
 /* ---- groups ---- */
 

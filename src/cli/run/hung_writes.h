@@ -5,7 +5,6 @@
 #ifndef LEASEHOLD_CLI_RUN_HUNG_WRITES_H
 #define LEASEHOLD_CLI_RUN_HUNG_WRITES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* In a *round*, a write gets no answer, and then a read shows that the record is unchanged. A whole outage is only one round. A leader

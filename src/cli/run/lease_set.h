@@ -13,7 +13,6 @@
 #ifndef LEASEHOLD_CLI_RUN_LEASE_SET_H
 #define LEASEHOLD_CLI_RUN_LEASE_SET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -23,7 +23,7 @@ struct run_loop {
 enum { POLL_SERVICE = 0, POLL_KEEPER, POLL_HTTP, POLL_CHECK, POLL_PROBES, POLLS };
 
 /* The process that the user started then kills the keeper, and starts both again. Other candidates wait until the lease expires. */
-static void __attribute__((noreturn)) give_up_keeper(void)
+[[noreturn]] static void give_up_keeper(void)
 {
     cli_log("run", "the process that starts the worker has not answered for a whole term, perhaps because it is stopped: restarting "
                    "it and the election");

@@ -8,15 +8,14 @@
 #ifndef LEASEHOLD_CLI_RUN_OUTAGE_H
 #define LEASEHOLD_CLI_RUN_OUTAGE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/time.h"
 
 /* After a second outage: how long the server must answer before the outage is over. */
-#define OUTAGE_CALM_FIRST_NS (15 * NS_PER_S)
+constexpr int64_t OUTAGE_CALM_FIRST_NS = 15 * NS_PER_S;
 /* The longest such time. An outage that begins later than this after the last one ended is a first one. */
-#define OUTAGE_CALM_MAX_NS (600 * NS_PER_S)
+constexpr int64_t OUTAGE_CALM_MAX_NS = 600 * NS_PER_S;
 
 enum outage_word { OUTAGE_SAME = 0, OUTAGE_BEGAN, OUTAGE_ENDED };
 

@@ -6,7 +6,7 @@
 #include "cli/run/once_every_log.h"
 #include "status_server/status_server.h"
 
-#define OUTAGE_PATIENCE_NS (2 * NS_PER_S) /* How long the server may give no answer before the log reports an outage. */
+constexpr int64_t OUTAGE_PATIENCE_NS = 2 * NS_PER_S; /* How long the server may give no answer before the log reports an outage. */
 
 bool outputs_open(struct outputs *o)
 {

@@ -213,9 +213,8 @@ static bool prepare_hook(const struct run_config *c, struct supervisor_options *
 }
 
 /* The next two functions run in the process that the user started. */
-static void log_message(void *user, const char *message)
+static void log_message(void *, const char *message)
 {
-    (void)user;
     cli_log("run", "%s", message);
 }
 

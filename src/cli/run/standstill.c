@@ -8,8 +8,8 @@
 #include "base/fd.h"
 #include "io/now.h"
 
-#define LOOK_NS (500 * NS_PER_MS) /* after this delay a renewal is overdue; also the time between two looks */
-enum { ROUNDING_S = 2 };          /* the clock and the time until kill_at are both rounded down to seconds */
+constexpr int64_t LOOK_NS = 500 * NS_PER_MS; /* after this delay a renewal is overdue; also the time between two looks */
+enum { ROUNDING_S = 2 };                     /* the clock and the time until kill_at are both rounded down to seconds */
 
 struct standstill standstill_open(void)
 {

@@ -6,7 +6,6 @@
 #ifndef LEASEHOLD_CLI_RUN_STANDSTILL_H
 #define LEASEHOLD_CLI_RUN_STANDSTILL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct standstill {

@@ -90,10 +90,9 @@ static bool add_header(struct curl_slist *list, const json_t *header)
     return is_added;
 }
 
-static size_t on_body(char *data, size_t one, size_t size, void *user)
+static size_t on_body(char *, size_t, size_t size, void *user)
 {
     size_t *total = user;
-    (void)data, (void)one;
     *total += size;
     return *total < BODY_MAX ? size : 0;
 }
@@ -156,9 +155,8 @@ static const char *on_answer(struct vital_request *r)
 }
 
 /* Accepts what the kubelet accepts: an end without close_notify, and a server without secure renegotiation. */
-static CURLcode relax_tls(CURL *easy, void *context, void *user)
+static CURLcode relax_tls(CURL *, void *context, void *)
 {
-    (void)easy, (void)user;
     SSL_CTX_set_options(context, SSL_OP_IGNORE_UNEXPECTED_EOF | SSL_OP_LEGACY_SERVER_CONNECT);
     return CURLE_OK;
 }
@@ -334,7 +332,7 @@ static void drop_hook_variable(void)
 
 /* If `run` cannot run the hook, the stand-in does. It also does so if it is the hook of `run`, and so lacks the variable: the `inject` of
  * 0.1.15 copies the stand-in into the variable. */
-static void __attribute__((noreturn)) stand_in(char **command, bool run_has_hook)
+[[noreturn]] static void stand_in(char **command, bool run_has_hook)
 {
     char message[FLAGS_MESSAGE_MAX];
     if (run_has_hook && stand_in_ask())

@@ -13,11 +13,11 @@
 
 /* `words`: KIND, perhaps the user of an exec probe, then NULL. Exits with 0 after a success. Otherwise the last line on stderr has the
  * reason. Writes to stdout only if the attempt could not be started. */
-void vital_attempt_main(char **words) __attribute__((noreturn));
+[[noreturn]] void vital_attempt_main(char **words);
 
 /* Runs the hook in PRE_STOP_VARIABLE, and exits with 0 after a success. The keeper starts it as `leasehold __pre-stop`, with the user and
  * the variables of the worker. The kubelet starts it as `leasehold __pre-stop -- COMMAND`, the stand-in of supervisor/stand_in.h. */
-void vital_attempt_hook_main(char **words) __attribute__((noreturn));
+[[noreturn]] void vital_attempt_hook_main(char **words);
 
 /* An attempt of httpGet or tcpSocket in the calling process. It starts no thread and never blocks, unless its host needs a lookup. */
 struct vital_request;

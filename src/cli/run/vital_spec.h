@@ -6,7 +6,6 @@
 #define LEASEHOLD_CLI_RUN_VITAL_SPEC_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "cli/options/command.h"

@@ -1,8 +1,8 @@
 #include "cli/run/vitals.h"
 
-#define EXTRA_PAUSE_MIN_NS (100 * NS_PER_MS)
-#define APART_NS (250 * NS_PER_MS) /* two `pgrep -f` that run at the same time find each other */
-enum { EXTRA_PAUSE_SHARE = 8 };    /* a start is noticed at most an eighth of its duration late */
+constexpr int64_t EXTRA_PAUSE_MIN_NS = 100 * NS_PER_MS;
+constexpr int64_t APART_NS = 250 * NS_PER_MS; /* two `pgrep -f` that run at the same time find each other */
+enum { EXTRA_PAUSE_SHARE = 8 };               /* a start is noticed at most an eighth of its duration late */
 
 /* The first attempt of the kubelet comes within one period after the delay. Failures count from the end of that period, so no worker has
  * less time than in Kubernetes. */

@@ -16,7 +16,7 @@
 #include "base/time.h"
 #include "cli/run/vital_spec.h"
 
-#define VITALS_START_MAX_NS (NS_PER_S * 3600 * 24 * 365) /* keeps sums of times from overflowing */
+constexpr int64_t VITALS_START_MAX_NS = NS_PER_S * 3600 * 24 * 365; /* keeps sums of times from overflowing */
 
 enum vitals_state { VITALS_IDLE = 0, VITALS_RUNNING, VITALS_PAUSED, VITALS_FAILED };
 

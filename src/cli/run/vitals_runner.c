@@ -10,8 +10,8 @@
 #include "io/subprocess.h"
 
 /* An attempt over the network keeps its time limit itself. The start of its process, which is slow under a CPU limit, does not count. */
-#define PROCESS_START_NS (5 * NS_PER_S)
-#define REQUEST_STEP_NS (10 * NS_PER_MS)
+constexpr int64_t PROCESS_START_NS = 5 * NS_PER_S;
+constexpr int64_t REQUEST_STEP_NS = 10 * NS_PER_MS;
 
 struct attempt {
     struct vitals_runner *runner;
@@ -66,12 +66,11 @@ static void report_request(struct attempt *a, enum vital_result result, const ch
     report(a, result, reason);
 }
 
-static void on_end(void *user, const struct subprocess_result *result, leasehold_time now)
+static void on_end(void *user, const struct subprocess_result *result, leasehold_time)
 {
     struct attempt *a = user;
     const struct vital_spec *s = &a->runner->vitals->specs[a->kind];
     char reason[CHECK_REASON_MAX];
-    (void)now;
     if (result->size > 0) {
         report(a, VITAL_UNKNOWN, result->complaint);
         return;
@@ -160,9 +159,8 @@ static void on_turn(void *user)
 }
 
 /* The timer only causes a turn. So a result that has arrived is read before its time limit is checked. */
-static void on_timer(void *user, leasehold_time now)
+static void on_timer(void *, leasehold_time)
 {
-    (void)user, (void)now;
 }
 
 static bool prepare(struct vitals_runner *r)

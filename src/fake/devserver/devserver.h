@@ -6,7 +6,6 @@
 #ifndef LEASEHOLD_FAKE_DEVSERVER_DEVSERVER_H
 #define LEASEHOLD_FAKE_DEVSERVER_DEVSERVER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -42,14 +42,12 @@ static void on_client_left(void *user)
         forget(held);
 }
 
-static void on_due(evutil_socket_t fd, short what, void *user)
+static void on_due(evutil_socket_t, short, void *user)
 {
     struct devserver_held *held = user;
     struct devserver *d = held->server;
     struct httpd_connection *c = held->connection;
     struct devserver_call *call = held->call;
-    (void)fd;
-    (void)what;
 
     if (d->frozen) { /* a frozen server does not handle late requests either */
         struct timeval later = span(10);

@@ -58,11 +58,9 @@ static int open_socket(struct devserver *d, const char *listen_text, char *error
 
 /* ---- timers of faults ---- */
 
-static void on_thaw(evutil_socket_t fd, short what, void *user)
+static void on_thaw(evutil_socket_t, short, void *user)
 {
     struct devserver *d = user;
-    (void)fd;
-    (void)what;
     d->frozen = false;
     httpd_freeze(d->http, false);
     devserver_stream_pump(d, true);
@@ -70,12 +68,10 @@ static void on_thaw(evutil_socket_t fd, short what, void *user)
 
 /* Listens again after a restart. Retries while it cannot, since another process may have taken the port, or closing connections may
  * still use it. */
-static void on_rebirth(evutil_socket_t fd, short what, void *user)
+static void on_rebirth(evutil_socket_t, short, void *user)
 {
     struct devserver *d = user;
     char error[256];
-    (void)fd;
-    (void)what;
 
     int listening = httpd_socket(d->address, DEVSERVER_BACKLOG, error, sizeof error);
     if (listening < 0) {
@@ -86,11 +82,9 @@ static void on_rebirth(evutil_socket_t fd, short what, void *user)
     httpd_listen(d->http, listening);
 }
 
-static void on_stop(evutil_socket_t fd, short what, void *user)
+static void on_stop(evutil_socket_t, short, void *user)
 {
     struct devserver *d = user;
-    (void)fd;
-    (void)what;
     event_base_loopbreak(d->base);
 }
 

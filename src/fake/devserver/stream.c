@@ -112,20 +112,16 @@ static void send_bookmark(struct devserver_stream *w)
         tell(w, &event);
 }
 
-static void on_bookmark(evutil_socket_t fd, short what, void *user)
+static void on_bookmark(evutil_socket_t, short, void *user)
 {
     struct devserver_stream *w = user;
-    (void)fd;
-    (void)what;
     if (!w->server->frozen)
         send_bookmark(w);
 }
 
-static void on_end(evutil_socket_t fd, short what, void *user)
+static void on_end(evutil_socket_t, short, void *user)
 {
     struct devserver_stream *w = user;
-    (void)fd;
-    (void)what;
     if (w->server->frozen || w->muted) { /* a frozen server does not end watches: check again later */
         struct timeval later = { .tv_usec = 100000 };
         if (!w->muted)

@@ -175,7 +175,7 @@ json_t *store_handle_delete_collection(const struct store_call *c)
 {
     const struct store_request *r = c->request;
     struct delete_options options = { .uid = NULL };
-    struct store_selector selector = { 0 };
+    struct store_selector selector = {};
     size_t end;
 
     json_t *refusal = c->type->info.namespaced ? read_options(r, &options) : store_status_no_method();

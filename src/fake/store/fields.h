@@ -8,7 +8,6 @@
 #define LEASEHOLD_FAKE_STORE_FIELDS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "wire/schema.h"
 

@@ -3,7 +3,6 @@
 #define LEASEHOLD_FAKE_STORE_JSON_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>

@@ -171,7 +171,7 @@ static void insert(struct store_kind *k, size_t position)
     }
     memmove(&k->entries[position + 1], &k->entries[position], (k->count - position) * sizeof *k->entries);
     k->count++;
-    k->entries[position] = (struct store_entry){ 0 };
+    k->entries[position] = (struct store_entry){};
 }
 
 void store_commit(struct store *s, int kind, json_t *object, size_t bytes)

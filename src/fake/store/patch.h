@@ -3,7 +3,6 @@
 #define LEASEHOLD_FAKE_STORE_PATCH_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Whether the value has at most `depth` levels. Call this before any other function on a value from outside, since they are recursive. */

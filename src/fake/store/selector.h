@@ -3,7 +3,6 @@
 #define LEASEHOLD_FAKE_STORE_SELECTOR_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 enum store_operator {

@@ -124,5 +124,5 @@ void store_snapshot_close(struct store_snapshot *snapshot)
 {
     free(snapshot->changed);
     json_decref(snapshot->before);
-    *snapshot = (struct store_snapshot){ 0 };
+    *snapshot = (struct store_snapshot){};
 }

@@ -14,7 +14,6 @@
 #define LEASEHOLD_FAKE_STORE_STORE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,7 +4,6 @@
 #include "fake/store/json.h"
 #include "wire/object.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>

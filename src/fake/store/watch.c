@@ -72,7 +72,7 @@ static void place(struct store_watch *w, const struct store_watch_options *o, ui
 
 static int refuse(json_t *status, struct store_answer *ret)
 {
-    *ret = (struct store_answer){ 0 };
+    *ret = (struct store_answer){};
     store_answer_status(status, ret);
     return -1;
 }

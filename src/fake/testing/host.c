@@ -72,7 +72,7 @@ static int make_namespace(struct world *w, const char *name)
 {
     json_t *object = json_pack("{s:s, s:s, s:{s:s}}", "apiVersion", "v1", "kind", "Namespace", "metadata", "name", name);
     struct store_request request = { .verb = STORE_CREATE, .resource = STORE_NAMESPACES, .body = object };
-    struct store_answer answer = { 0 };
+    struct store_answer answer = {};
     if (object)
         store_handle(w->store, &request, atomic_load(&w->wall_ns) / 1000, &answer); /* 409 is fine: the namespace exists already */
     store_answer_clear(&answer);

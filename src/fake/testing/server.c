@@ -34,7 +34,7 @@ static void open_stream(struct world *w, struct transport_call *call, const stru
                                            .field_selector = r->field_selector,
                                            .resource_version = r->resource_version,
                                            .user = call };
-    struct store_answer refusal = { 0 };
+    struct store_answer refusal = {};
     if (store_watch_open(w->store, &options, &call->watch, &refusal) < 0) {
         answer_json(w, call, refusal.code, refusal.body);
         store_answer_clear(&refusal);
@@ -51,8 +51,8 @@ static void open_stream(struct world *w, struct transport_call *call, const stru
 static void handle(struct world *w, struct transport_call *call)
 {
     struct target target;
-    struct store_request request = { 0 };
-    struct store_answer answer = { 0 };
+    struct store_request request = {};
+    struct store_answer answer = {};
     BUG_UNLESS(target_parse(call->path, &target) == 0);
     bool found = target_request(&target, &request) == 0;
     if (found && call->stream) {
@@ -135,7 +135,7 @@ bool server_stream(struct world *w, struct transport_call *call)
 
 static int change_pod(struct world *w, const struct store_request *request)
 {
-    struct store_answer answer = { 0 };
+    struct store_answer answer = {};
     store_handle(w->store, request, atomic_load(&w->wall_ns) / 1000, &answer);
     int code = answer.code;
     store_answer_clear(&answer);
@@ -230,7 +230,7 @@ int server_replace(struct world *w, const struct place *place, const struct reco
                                      .name = old ? place->name : NULL,
                                      .manager = record->mark.present ? "leasehold" : "elector",
                                      .body = object };
-    struct store_answer answer = { 0 };
+    struct store_answer answer = {};
     store_handle(w->store, &request, atomic_load(&w->wall_ns) / 1000, &answer);
     int result = answer.code < 300 ? 0 : LEASEHOLD_ERR_SERVER;
     store_answer_clear(&answer);

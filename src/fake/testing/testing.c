@@ -12,7 +12,7 @@
 #include "wire/dialect.h"
 #include "wire/object.h"
 
-#define MAKE_LEADER_MAX_NS (600 * NS_PER_S)
+constexpr int64_t MAKE_LEADER_MAX_NS = 600 * NS_PER_S;
 
 static const char somebody[] = "somebody-else";
 

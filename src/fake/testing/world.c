@@ -6,8 +6,8 @@
 #include "base/time.h"
 #include "base/bug.h"
 
-#define FIRST_BOOT_NS (1000 * NS_PER_S)
-#define FIRST_WALL_NS (1767225600 * NS_PER_S) /* 2026-01-01T00:00:00Z */
+constexpr int64_t FIRST_BOOT_NS = 1000 * NS_PER_S;
+constexpr int64_t FIRST_WALL_NS = 1767225600 * NS_PER_S; /* 2026-01-01T00:00:00Z */
 
 static pthread_mutex_t worlds_mutex = PTHREAD_MUTEX_INITIALIZER;
 static struct world *worlds;

@@ -109,7 +109,7 @@ static void follow(struct heirs *h, uint64_t leader)
 
     h->leader = leader;
     h->answered_ns = service_now(h->group->service).boot_ns;
-    h->sent = h->promised = (leasehold_time){ 0 };
+    h->sent = h->promised = (leasehold_time){};
     h->quick_tries = leader ? QUICK_TRIES : 0;
     snprintf(h->address, sizeof h->address, "%s", leader && h->last.nonce == leader ? h->last.address : "");
     group_set_timer(h->group, &h->timer, 0);
@@ -127,7 +127,7 @@ static void on_answer(struct heirs *h, const struct heir_message *m)
 {
     if (m->echo.boot_ns != h->sent.boot_ns || m->echo.raw_ns != h->sent.raw_ns || h->sent.boot_ns == 0)
         return;
-    h->sent = (leasehold_time){ 0 };
+    h->sent = (leasehold_time){};
     h->answered_ns = m->echo.boot_ns;
     h->quick_tries = 0;
     h->standbys = m->standbys;

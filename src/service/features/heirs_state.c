@@ -4,9 +4,8 @@
 
 enum { SILENT_INTERVALS = 3 };
 
-bool heirs_are_used(const leasehold_group *g, const leasehold_options *o)
+bool heirs_are_used(const leasehold_group *g, const leasehold_options *)
 {
-    (void)o;
     return election_settings(&g->election)->outlive_ns && election_role(&g->election) == ELECTION_ROLE_CANDIDATE;
 }
 

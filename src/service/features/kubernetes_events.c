@@ -67,9 +67,8 @@ void kubernetes_events_outlived(leasehold_group *g, int64_t outage_ns)
     post_event(g, what);
 }
 
-static void follow_term(leasehold_group *g, const struct election_update *u, int64_t now_ns)
+static void follow_term(leasehold_group *g, const struct election_update *u, int64_t)
 {
-    (void)now_ns;
     if (u->stopped_leading)
         post_event(g, "stopped leading");
     if (u->started_leading)
@@ -81,10 +80,9 @@ static bool is_used(const leasehold_group *g, const leasehold_options *o)
     return options_number(o, SETTING_KUBERNETES_EVENTS) && election_role(&g->election) != ELECTION_ROLE_OBSERVER;
 }
 
-static int open_group(leasehold_group *g, const leasehold_options *o)
+static int open_group(leasehold_group *g, const leasehold_options *)
 {
     struct kubernetes_events *k = g->states[FEATURE_KUBERNETES_EVENTS];
-    (void)o;
     k->notice = (struct notice){ .service = g->service, .group = g };
     return 0;
 }

@@ -65,7 +65,7 @@ static void on_answer(struct notice *n, const struct transport_answer *a)
     if (n->is_closed || !is_final) /* the next renewal retries */
         return;
 
-    struct status status = { 0 };
+    struct status status = {};
     status_parse(a->body, a->body_size, &status);
     bool had_no_label = a->status == 422 && !status_is_admission(&status);
     if (notice_is_denied(a) && !had_no_label) {
@@ -140,15 +140,13 @@ static void on_update(leasehold_group *g, const struct election_update *u, int64
         pod_label_warn_if_slow(pod_label_of(g));
 }
 
-static bool is_used(const leasehold_group *g, const leasehold_options *o)
+static bool is_used(const leasehold_group *g, const leasehold_options *)
 {
-    (void)o;
     return pod_label_of(g) != NULL;
 }
 
-static int open_group(leasehold_group *g, const leasehold_options *o)
+static int open_group(leasehold_group *g, const leasehold_options *)
 {
-    (void)o;
     repair_of(g)->notice = (struct notice){ .service = g->service, .group = g };
     return 0;
 }

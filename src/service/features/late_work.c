@@ -34,7 +34,7 @@ static bool is_known_to_work(const leasehold_group *g, uint64_t term)
 }
 
 /* The log function and stdio may block, or keep the line in a buffer. Exit handlers may wait for the work. So none of them is used. */
-static _Noreturn void end_process(const leasehold_group *g)
+[[noreturn]] static void end_process(const leasehold_group *g)
 {
     char line[MESSAGE_MAX], limit[SETTING_DURATION_MAX];
     setting_duration_text(election_settings(&g->election)->stop_timeout_ns, limit);

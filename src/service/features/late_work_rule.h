@@ -11,9 +11,9 @@
 #include "election/election.h"
 
 /* While the work has time left, it is checked this often. */
-#define LATE_WORK_PERIOD_NS (100 * NS_PER_MS)
+constexpr int64_t LATE_WORK_PERIOD_NS = 100 * NS_PER_MS;
 /* On the service's thread, a longer time between two checks shows that the process was frozen, unless it has waited for a processor. */
-#define LATE_WORK_FROZEN_NS (300 * NS_PER_MS)
+constexpr int64_t LATE_WORK_FROZEN_NS = 300 * NS_PER_MS;
 /* Without that thread, a slow event loop looks like a frozen process. So each time between two checks counts, but only up to this. */
 #define LATE_WORK_TURN_NS NS_PER_S
 

@@ -167,12 +167,11 @@ static void log_wait_on_empty_lease(leasehold_group *g, int64_t wait_ns)
 }
 
 /* This looks at the result of the election's rules, so it needs no list of the reasons for a long wait. */
-static void long_wait_step(leasehold_group *g, const struct election_update *u, int64_t now_ns)
+static void long_wait_step(leasehold_group *g, const struct election_update *, int64_t now_ns)
 {
     const struct election *e = &g->election;
     const struct record *r = election_record(e);
     struct long_wait *w = wait_of(g);
-    (void)u;
     if (r->mark.heir[0]) {
         w->long_ns = time_from_ms(r->mark.duration_ms);
         w->short_ns = time_from_ms(r->mark.heir_lease_ms);

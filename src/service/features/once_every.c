@@ -51,12 +51,11 @@ static void read_again(struct timer *timer)
 }
 
 /* The watched run may survive an outage for most of its lease, so no shorter silence counts as its end. */
-static void await_expiry(leasehold_group *g, const json_t *object)
+static void await_expiry(leasehold_group *g, const json_t *)
 {
     struct once_every *t = g->service->tick;
     struct watched_run *own = g->states[FEATURE_ONCE_EVERY];
     int64_t expires_ns = election_expires_at(&g->election).boot_ns;
-    (void)object;
     if (!t->watches || t->end != ONCE_EVERY_OPEN)
         return;
 
@@ -105,9 +104,8 @@ void once_every_job_ended(leasehold_group *g, struct once_every *t, enum once_ev
         group_step(g, &(struct election_event){ .kind = ELECTION_RENEW_NOW });
 }
 
-static bool is_used(const leasehold_group *g, const leasehold_options *o)
+static bool is_used(const leasehold_group *g, const leasehold_options *)
 {
-    (void)o;
     return g->service->tick != NULL;
 }
 

@@ -12,7 +12,7 @@
 #include "wire/request.h"
 
 enum { READS_IN_A_LEASE = 4 }; /* Camel begins its work one lease duration after it has acquired its Lease */
-#define FORBIDDEN_PAUSE_NS (60 * NS_PER_S)
+constexpr int64_t FORBIDDEN_PAUSE_NS = 60 * NS_PER_S;
 
 /* A server also forbids everything while a Role is being applied. So a first 403 counts only if it comes again after a read of the named
  * lock was allowed. */

@@ -12,7 +12,7 @@
 #include "wire/object.h"
 
 enum { PAUSE_DOUBLINGS = 5, LIMIT_FACTOR = 3 };
-#define LIMIT_MAX_NS (35 * NS_PER_S) /* the API server gives up after 34 s */
+constexpr int64_t LIMIT_MAX_NS = 35 * NS_PER_S; /* the API server gives up after 34 s */
 
 struct pod_label *pod_label_of(const leasehold_group *g)
 {
@@ -228,10 +228,9 @@ void notice_withhold_label(leasehold_group *g, bool is_withheld)
     mutex_unlock(g->mutex);
 }
 
-static void follow_term(leasehold_group *g, const struct election_update *u, int64_t now_ns)
+static void follow_term(leasehold_group *g, const struct election_update *u, int64_t)
 {
     struct pod_label *l = pod_label_of(g);
-    (void)now_ns;
     bool drains = l->drains_with_label && !l->is_withheld && election_state(&g->election) == ELECTION_FINISHING;
     if ((u->stop_work && !drains) || (u->stopped_leading && l->wanted))
         pod_label_want(l, false);

@@ -93,7 +93,7 @@ static void preemption_look(leasehold_group *g, json_t *object, const struct rec
     if (g->service->tick) /* a job cannot continue on another machine */
         return;
     if (election_state(&g->election) == ELECTION_LEADER)
-        *o = (struct preemption){ 0 }; /* it leads again, so it owes no other leader peace */
+        *o = (struct preemption){}; /* it leads again, so it owes no other leader peace */
     bool may_take_over = election_state(&g->election) == ELECTION_CANDIDATE && !g->awaits_program && rollout_allows_preemption(g);
     uint64_t token = may_take_over ? outranked(g, record) : 0;
     if (!relief_allows_preemption(g)) /* only now, since outranked() must see each term */

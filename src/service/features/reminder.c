@@ -7,10 +7,10 @@
 #include "service/group.h"
 
 /* Even work that must end at once needs a moment to end and to be reported. */
-#define LEAST_NS (1 * NS_PER_S)
+constexpr int64_t LEAST_NS = 1 * NS_PER_S;
 /* A renewal warns if STARTED_LEADING has been unread for this time. A program that has read events before may be on a slow timer, and
  * gets no warning. */
-#define UNREAD_NS (3 * NS_PER_S)
+constexpr int64_t UNREAD_NS = 3 * NS_PER_S;
 
 struct reminder {
     leasehold_group *group;

@@ -76,9 +76,8 @@ static int clear_old_request(const leasehold_group *g, json_t *object)
 }
 
 /* Keeps the highest token in the object, if it is above the object's version. */
-static int restored_put(const leasehold_group *g, json_t *object, const struct election_write *write)
+static int restored_put(const leasehold_group *g, json_t *object, const struct election_write *)
 {
-    (void)write;
     uint64_t token = highest_seen(g);
     int error = is_above_version(g, token) ? highest_token_raise(object, token) : 0;
     return error < 0 ? error : clear_old_request(g, object);

@@ -6,7 +6,7 @@
 #include "wire/stopping.h"
 
 /* A leader with a longer renew interval renews once after this time. Otherwise `resign` could give up before it sees the note. */
-#define LATEST_NS (10 * NS_PER_S)
+constexpr int64_t LATEST_NS = 10 * NS_PER_S;
 
 struct stop_note {
     leasehold_group *group;

@@ -200,7 +200,7 @@ static void take_new_seat(leasehold_group *g)
 {
     leasehold_service *s = g->service;
     struct heirs *h = g->states[FEATURE_HEIRS];
-    h->sent = h->promised = (leasehold_time){ 0 };
+    h->sent = h->promised = (leasehold_time){};
     group_step(g, &(struct election_event){ .kind = ELECTION_WITHDRAW, .nonce = s->nonce | (s->elections++ & ~RECORD_NONCE_OF_PROCESS) });
 }
 
@@ -348,10 +348,9 @@ static void after_record(leasehold_group *g, const json_t *object)
     shorten_wait(g, &n->noted);
 }
 
-static int withdrawals_open(leasehold_group *g, const leasehold_options *o)
+static int withdrawals_open(leasehold_group *g, const leasehold_options *)
 {
     struct withdrawal_news *n = g->states[FEATURE_WITHDRAWALS];
-    (void)o;
     n->group = g;
     n->timer.fn = on_timer;
     return 0;

@@ -6,9 +6,8 @@
 
 #include "base/append.h"
 
-static void what_does_not_fit_is_cut_off(void **state)
+static void what_does_not_fit_is_cut_off(void **)
 {
-    (void)state;
     char text[6] = "ab";
     append_text(text, sizeof text, "%d", 12);
     assert_string_equal(text, "ab12");
@@ -18,9 +17,8 @@ static void what_does_not_fit_is_cut_off(void **state)
     assert_string_equal(text, "ab12x");
 }
 
-static void commas_stand_between_items(void **state)
+static void commas_stand_between_items(void **)
 {
-    (void)state;
     char list[16] = "";
     append_item(list, sizeof list, "one");
     append_item(list, sizeof list, "100%s");

@@ -7,17 +7,15 @@
 
 #include "base/ascii.h"
 
-static void percent_signs_are_decoded_in_place(void **state)
+static void percent_signs_are_decoded_in_place(void **)
 {
-    (void)state;
     char text[] = "a%2Fb%2f+%25%c3%a4";
     assert_true(ascii_percent_decode(text, strlen(text), text));
     assert_string_equal(text, "a/b/+%\xc3\xa4");
 }
 
-static void an_invalid_escape_ends_the_text(void **state)
+static void an_invalid_escape_ends_the_text(void **)
 {
-    (void)state;
     static const char *const bad[] = { "a%", "a%4", "a%4g", "a%g4", "a%00b" };
     char ret[8];
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {

@@ -15,9 +15,8 @@ struct bytes {
     size_t size;
 };
 
-static void good_text_is_decoded(void **state)
+static void good_text_is_decoded(void **)
 {
-    (void)state;
     static const struct {
         const char *text, *bytes;
     } cases[] = {
@@ -42,9 +41,8 @@ static void good_text_is_decoded(void **state)
     }
 }
 
-static void bad_text_is_refused_and_leaves_the_output_alone(void **state)
+static void bad_text_is_refused_and_leaves_the_output_alone(void **)
 {
-    (void)state;
     static const char *const cases[] = { "Z",        "Zg",   "Zg=",  "Zm9",   "=",      "==",   "====", "Z===",    "Zg===",
                                          "Zg==Zg==", "Zm-v", "Zm_v", "Zm9v=", "Zm9v==", "\xff", "Zg=a", "Zg=\x01=" };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -55,9 +53,8 @@ static void bad_text_is_refused_and_leaves_the_output_alone(void **state)
     }
 }
 
-static void what_is_encoded_decodes_to_the_same(void **state)
+static void what_is_encoded_decodes_to_the_same(void **)
 {
-    (void)state;
     unsigned char data[256];
     for (size_t i = 0; i < sizeof data; i++)
         data[i] = (unsigned char)(i * 167);
@@ -72,9 +69,8 @@ static void what_is_encoded_decodes_to_the_same(void **state)
     }
 }
 
-static void the_form_for_urls_needs_no_padding(void **state)
+static void the_form_for_urls_needs_no_padding(void **)
 {
-    (void)state;
     static const char *const cases[][2] = {
         { "", "" }, { "Zg", "f" }, { "Zg==", "f" }, { "Zm8", "fo" }, { "-_-_", "\xfb\xff\xbf" }, { "+/+/", "\xfb\xff\xbf" }
     };

@@ -7,9 +7,8 @@
 
 #include "base/dns.h"
 
-static void names_are_dns_subdomains(void **state)
+static void names_are_dns_subdomains(void **)
 {
-    (void)state;
     char name[DNS_SUBDOMAIN_MAX + 2];
     memset(name, 'a', sizeof name);
     name[DNS_SUBDOMAIN_MAX] = 0;
@@ -23,9 +22,8 @@ static void names_are_dns_subdomains(void **state)
         assert_false(dns_is_subdomain(bad[i]));
 }
 
-static void a_label_is_one_short_part(void **state)
+static void a_label_is_one_short_part(void **)
 {
-    (void)state;
     char name[DNS_LABEL_MAX + 2] = "";
     memset(name, 'a', DNS_LABEL_MAX);
     assert_true(dns_is_label(name));

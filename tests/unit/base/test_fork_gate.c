@@ -111,9 +111,8 @@ static void *enter_constantly(void *user)
     return NULL;
 }
 
-static void a_fork_waits_until_a_thread_has_left(void **state)
+static void a_fork_waits_until_a_thread_has_left(void **)
 {
-    (void)state;
     pthread_t thread = start(stay_inside, &(int){ 200 });
     for (int64_t began = now(); holders == 0 && now() - began < NS_PER_S;)
         sleep_ms(1);
@@ -121,9 +120,8 @@ static void a_fork_waits_until_a_thread_has_left(void **state)
     end(thread);
 }
 
-static void a_fork_waits_at_most_a_second_and_its_child_has_an_open_gate(void **state)
+static void a_fork_waits_at_most_a_second_and_its_child_has_an_open_gate(void **)
 {
-    (void)state;
     pthread_t thread = start(stay_inside, &(int){ 60000 });
     while (holders == 0)
         sleep_ms(1);
@@ -141,16 +139,14 @@ static void a_fork_waits_at_most_a_second_and_its_child_has_an_open_gate(void **
     assert_in_range(took, FORK_GATE_FORK_WAIT_NS, NS_PER_S);
 }
 
-static void fork_in_handler(int number)
+static void fork_in_handler(int)
 {
-    (void)number;
     bad_children += !in_child(nothing_is_held);
     forks_made++;
 }
 
-static void a_signal_handler_does_not_wait_for_its_own_thread(void **state)
+static void a_signal_handler_does_not_wait_for_its_own_thread(void **)
 {
-    (void)state;
     forks_made = 0;
     sigaction(SIGUSR1, &(struct sigaction){ .sa_handler = fork_in_handler }, NULL);
     int64_t began = now();
@@ -164,17 +160,15 @@ static void a_signal_handler_does_not_wait_for_its_own_thread(void **state)
 
 static pid_t child_of_handler;
 
-static void fork_and_return(int number)
+static void fork_and_return(int)
 {
-    (void)number;
     child_of_handler = fork();
 }
 
 /* The child of the handler goes on with the fork that the signal has interrupted. glibc allows that since 2.36. */
-static void a_fork_within_a_fork_leaves_the_gate_open(void **state)
+static void a_fork_within_a_fork_leaves_the_gate_open(void **)
 {
     int status = 0;
-    (void)state;
     sigaction(SIGUSR1, &(struct sigaction){ .sa_handler = fork_and_return }, NULL);
     interrupts_fork = true;
     bool is_open = in_child(gate_is_open_and_empty) && gate_is_open_and_empty();
@@ -186,10 +180,9 @@ static void a_fork_within_a_fork_leaves_the_gate_open(void **state)
     assert_int_equal(status, 0);
 }
 
-static void busy_threads_do_not_starve_a_fork(void **state)
+static void busy_threads_do_not_starve_a_fork(void **)
 {
     int ms = 5;
-    (void)state;
     pthread_t first = start(enter_constantly, &ms), second = start(enter_constantly, &ms);
     for (int i = 0; i < 20; i++)
         bad_children += !in_child(nothing_is_held);
@@ -198,10 +191,9 @@ static void busy_threads_do_not_starve_a_fork(void **state)
     assert_int_equal(bad_children, 0);
 }
 
-static void slow_overlapping_forks_do_not_starve_a_thread(void **state)
+static void slow_overlapping_forks_do_not_starve_a_thread(void **)
 {
     pthread_t threads[FORKERS];
-    (void)state;
     fork_takes_ms = 30;
     forks_made = 0;
     for (int i = 0; i < FORKERS; i++)
@@ -219,9 +211,8 @@ static void slow_overlapping_forks_do_not_starve_a_thread(void **state)
     assert_int_equal(bad_children, 0);
 }
 
-static void a_fork_that_hangs_does_not_stop_a_thread_for_ever(void **state)
+static void a_fork_that_hangs_does_not_stop_a_thread_for_ever(void **)
 {
-    (void)state;
     fork_takes_ms = 60000;
     pthread_t thread = start(fork_constantly, NULL);
     while (!is_in_slow_fork)

@@ -12,9 +12,9 @@
 
 typedef void handler(void);
 
-__typeof__(pthread_atfork) __wrap_pthread_atfork;
-__typeof__(clock_gettime) __wrap_clock_gettime;
-__typeof__(nanosleep) __wrap_nanosleep;
+typeof(pthread_atfork) __wrap_pthread_atfork;
+typeof(clock_gettime) __wrap_clock_gettime;
+typeof(nanosleep) __wrap_nanosleep;
 void __sanitizer_cov_trace_pc(void);
 
 static handler *before_fork, *after_fork_in_parent, *after_fork_in_child;
@@ -31,16 +31,14 @@ int __wrap_pthread_atfork(handler *before, handler *in_parent, handler *in_child
     return 0;
 }
 
-int __wrap_clock_gettime(clockid_t clock, struct timespec *ret)
+int __wrap_clock_gettime(clockid_t, struct timespec *ret)
 {
-    (void)clock;
     *ret = clock_timespec(now_ns);
     return 0;
 }
 
-int __wrap_nanosleep(const struct timespec *duration, struct timespec *ret_left)
+int __wrap_nanosleep(const struct timespec *duration, struct timespec *)
 {
-    (void)ret_left;
     now_ns += duration->tv_sec * NS_PER_S + duration->tv_nsec;
     if (on_nap)
         on_nap();
@@ -77,10 +75,9 @@ void __sanitizer_cov_trace_pc(void)
         in_other_thread(begin_fork);
 }
 
-static void at_each_step_of_an_entry_a_fork_waits_or_makes_the_thread_wait(void **state)
+static void at_each_step_of_an_entry_a_fork_waits_or_makes_the_thread_wait(void **)
 {
     int waiting_forks = 0, waiting_threads = 0;
-    (void)state;
     on_nap = end_fork;
 
     for (int step = 1, steps_left = 0; steps_left == 0; step++) {
@@ -109,14 +106,13 @@ static void *enter_and_leave(void *user)
     return user;
 }
 
-static void __attribute__((noreturn)) vanish(void)
+[[noreturn]] static void vanish(void)
 {
     pthread_exit(NULL);
 }
 
-static void a_child_does_not_yield_to_a_waiting_thread_of_its_parent(void **state)
+static void a_child_does_not_yield_to_a_waiting_thread_of_its_parent(void **)
 {
-    (void)state;
     on_nap = NULL;
     begin_fork(NULL);
     on_nap = vanish; /* the child lacks that thread */
@@ -136,10 +132,9 @@ static int cancel_state(void)
     return state;
 }
 
-static void the_outermost_exit_restores_the_cancel_state(void **state)
+static void the_outermost_exit_restores_the_cancel_state(void **)
 {
     const int states[] = { PTHREAD_CANCEL_DISABLE, PTHREAD_CANCEL_ENABLE };
-    (void)state;
     for (size_t i = 0; i < sizeof states / sizeof *states; i++) {
         pthread_setcancelstate(states[i], NULL);
         struct fork_gate_pass pass = fork_gate_enter();

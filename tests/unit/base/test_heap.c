@@ -26,9 +26,8 @@ static const struct heap_node *least(const struct heap_node *nodes)
     return first;
 }
 
-static void first_is_the_least_whatever_comes_and_goes(void **state)
+static void first_is_the_least_whatever_comes_and_goes(void **)
 {
-    (void)state;
     struct heap heap = { NULL };
     struct heap_node nodes[NODES];
     memset(nodes, 0, sizeof nodes);
@@ -46,9 +45,8 @@ static void first_is_the_least_whatever_comes_and_goes(void **state)
     }
 }
 
-static void a_long_list_of_siblings_takes_no_stack(void **state)
+static void a_long_list_of_siblings_takes_no_stack(void **)
 {
-    (void)state;
     enum { MANY = 1000000 };
     struct heap heap = { NULL };
     struct heap_node *nodes = calloc(MANY, sizeof *nodes);
@@ -62,11 +60,10 @@ static void a_long_list_of_siblings_takes_no_stack(void **state)
     free(nodes);
 }
 
-static void removing_twice_is_nothing(void **state)
+static void removing_twice_is_nothing(void **)
 {
-    (void)state;
     struct heap heap = { NULL };
-    struct heap_node a = { 0 };
+    struct heap_node a = {};
     heap_remove(&heap, &a);
     heap_insert(&heap, &a, INT64_MIN);
     heap_remove(&heap, &a);

@@ -20,9 +20,8 @@ static void assert_nearest(const char *typed, const char *expected)
         assert_null(n.name);
 }
 
-static void finds_what_was_meant(void **state)
+static void finds_what_was_meant(void **)
 {
-    (void)state;
     assert_nearest("statsu", "status");
     assert_nearest("stat", "status");
     assert_nearest("wai", "wait");

@@ -9,9 +9,8 @@
 
 #include "base/proc.h"
 
-static void a_file_is_always_a_string(void **state)
+static void a_file_is_always_a_string(void **)
 {
-    (void)state;
     char text[6];
     assert_int_equal(proc_read(AT_FDCWD, "/proc/self/status", text, sizeof text), 5);
     assert_string_equal(text, "Name:");
@@ -20,9 +19,8 @@ static void a_file_is_always_a_string(void **state)
     assert_string_equal(text, "");
 }
 
-static void numbers_of_the_status_are_found_by_label(void **state)
+static void numbers_of_the_status_are_found_by_label(void **)
 {
-    (void)state;
     uint64_t value = 0;
     int proc_fd = open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     assert_true(proc_read_status(proc_fd, getpid(), "\nPid:", 10, &value));

@@ -19,9 +19,8 @@ enum { STRANGER = 65534 };
 
 static char folder[64], path[96], target[96];
 
-static int open_folder(void **state)
+static int open_folder(void **)
 {
-    (void)state;
     snprintf(folder, sizeof folder, "/tmp/leasehold-shared-XXXXXX");
     if (!mkdtemp(folder))
         return -1;
@@ -30,9 +29,8 @@ static int open_folder(void **state)
     return symlink(target, path);
 }
 
-static int remove_folder(void **state)
+static int remove_folder(void **)
 {
-    (void)state;
     unlink(path);
     unlink(target);
     return rmdir(folder);
@@ -46,9 +44,8 @@ static int opens(void)
     return fd >= 0 ? 0 : errno;
 }
 
-static void links_of_strangers_are_not_followed(void **state)
+static void links_of_strangers_are_not_followed(void **)
 {
-    (void)state;
     if (geteuid() != 0)
         skip_forced("needs root");
     assert_int_equal(lchown(path, STRANGER, STRANGER), 0);
@@ -59,9 +56,8 @@ static void links_of_strangers_are_not_followed(void **state)
     assert_int_equal(opens(), 0); /* the folder is the stranger's own */
 }
 
-static void other_links_are_followed(void **state)
+static void other_links_are_followed(void **)
 {
-    (void)state;
     assert_int_equal(opens(), 0); /* our own folder */
     assert_int_equal(chmod(folder, 01777), 0);
     assert_int_equal(opens(), 0); /* our own link in a shared folder */

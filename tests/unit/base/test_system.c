@@ -14,9 +14,8 @@
 
 enum { INHERITED = 40 }; /* a descriptor that is not close-on-exec */
 
-static void an_error_has_a_text(void **state)
+static void an_error_has_a_text(void **)
 {
-    (void)state;
     char buffer[64];
     assert_string_equal(system_error_text(ENOENT, buffer, sizeof buffer), strerror(ENOENT));
 }
@@ -37,9 +36,8 @@ static int has_inherited(int (*close_from)(posix_spawn_file_actions_t *, int))
     return WIFEXITED(status) && WEXITSTATUS(status) == 0;
 }
 
-static void a_program_inherits_no_descriptor(void **state)
+static void a_program_inherits_no_descriptor(void **)
 {
-    (void)state;
     int fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
     assert_int_equal(dup2(fd, INHERITED), INHERITED);
     assert_true(has_inherited(NULL));

@@ -11,7 +11,7 @@
 
 enum { SMALL_STACK = 512 << 10, USED_STACK = 64 << 10, PAGE = 4096 };
 
-static _Thread_local volatile char large[9 << 20];
+static thread_local volatile char large[9 << 20];
 static sem_t done;
 
 static void *use_stack(void *user)
@@ -23,17 +23,15 @@ static void *use_stack(void *user)
     return user;
 }
 
-static void a_thread_has_its_stack_beside_large_thread_local_data(void **state)
+static void a_thread_has_its_stack_beside_large_thread_local_data(void **)
 {
-    (void)state;
     assert_int_equal(thread_start_detached(use_stack, NULL, SMALL_STACK), 0);
     assert_int_equal(sem_wait(&done), 0);
 }
 
-static void so_has_a_thread_with_the_default_stack(void **state)
+static void so_has_a_thread_with_the_default_stack(void **)
 {
     pthread_t thread;
-    (void)state;
     assert_int_equal(thread_start(use_stack, NULL, &thread), 0);
     assert_int_equal(pthread_join(thread, NULL), 0);
 }

@@ -5,9 +5,8 @@
 #include <time.h>
 #include <unistd.h>
 
-static void every_form_that_servers_and_clients_emit_is_read(void **state)
+static void every_form_that_servers_and_clients_emit_is_read(void **)
 {
-    (void)state;
     const char *const same[] = {
         "2026-11-23T03:14:35Z",           "2026-11-23T03:14:35.000000Z", "2026-11-23T03:14:35.000000+00:00", "2026-11-23T04:14:35+01",
         "2026-11-23T08:44:35+0530",       "2026-11-23T08:44:35+05:30",   "2026-11-22T22:14:35-05:00",        "2026-11-23t03:14:35z",
@@ -27,9 +26,8 @@ static void every_form_that_servers_and_clients_emit_is_read(void **state)
     assert_int_equal(time_text_parse("2016-12-31T23:59:60Z", &us), 0); /* a leap second */
 }
 
-static void garbage_is_refused_and_leaves_the_result_alone(void **state)
+static void garbage_is_refused_and_leaves_the_result_alone(void **)
 {
-    (void)state;
     const char *const bad[] = {
         "",
         "2026",
@@ -60,9 +58,8 @@ static void garbage_is_refused_and_leaves_the_result_alone(void **state)
     }
 }
 
-static void a_time_written_is_read_as_itself(void **state)
+static void a_time_written_is_read_as_itself(void **)
 {
-    (void)state;
     const int64_t times[] = {
         0, 1, -1, 951782399999999, 951782400000000, TIME_TEXT_LEAST_US, TIME_TEXT_MOST_US, INT64_C(1795403675123456), -62135596799999999
     };
@@ -102,9 +99,8 @@ static void enter_zone_with_leap_second(void)
 }
 
 /* This is why the calendar is not libc's. */
-static void leap_seconds_of_the_time_zone_move_no_timestamp(void **state)
+static void leap_seconds_of_the_time_zone_move_no_timestamp(void **)
 {
-    (void)state;
     const time_t seconds = 1795403675;
     enter_zone_with_leap_second();
 #ifdef __GLIBC__
@@ -124,9 +120,8 @@ static void leap_seconds_of_the_time_zone_move_no_timestamp(void **state)
     tzset();
 }
 
-static void durations_with_units_are_read(void **state)
+static void durations_with_units_are_read(void **)
 {
-    (void)state;
     const struct {
         const char *text;
         int64_t ns;
@@ -163,9 +158,8 @@ static void durations_with_units_are_read(void **state)
     assert_string_equal(text, "2562047h47m16.854775807s");
 }
 
-static void durations_are_written_as_people_do(void **state)
+static void durations_are_written_as_people_do(void **)
 {
-    (void)state;
     const struct {
         int64_t ns;
         const char *text;
@@ -193,9 +187,8 @@ static void durations_are_written_as_people_do(void **state)
     }
 }
 
-static void what_a_number_does_not_hold_is_told(void **state)
+static void what_a_number_does_not_hold_is_told(void **)
 {
-    (void)state;
     int64_t us;
     bool exact = false;
     assert_int_equal(time_text_parse_exact("2026-11-23T03:14:35.123456000Z", &us, &exact), 0);
@@ -206,9 +199,8 @@ static void what_a_number_does_not_hold_is_told(void **state)
     assert_false(exact);
 }
 
-static void wrong_durations_say_why(void **state)
+static void wrong_durations_say_why(void **)
 {
-    (void)state;
     const char *const bad[] = { "",     "s",       "15",  "1.5", "15 s", "-1s",  "+1s",         "1s1m",
                                 "1s1s", "1.5m30s", "1.s", ".5s", "15x",  "1e3s", "9999999999h", "99999999999999999999s" };
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {

@@ -8,9 +8,8 @@
 #include "base/utf8.h"
 
 /* Every sequence of up to four bytes that may matter: what jansson takes is what we take. */
-static void utf8_is_what_json_can_hold(void **state)
+static void utf8_is_what_json_can_hold(void **)
 {
-    (void)state;
     static const unsigned char bytes[] = { 0x01, 0x41, 0x7f, 0x80, 0x8f, 0x90, 0x9f, 0xa0, 0xbf, 0xc0, 0xc1, 0xc2, 0xdf, 0xe0,
                                            0xe1, 0xec, 0xed, 0xee, 0xef, 0xf0, 0xf1, 0xf3, 0xf4, 0xf5, 0xf8, 0xff, 0x00 };
     enum { N = sizeof bytes };
@@ -24,9 +23,8 @@ static void utf8_is_what_json_can_hold(void **state)
     }
 }
 
-static void characters_have_a_size_and_a_number(void **state)
+static void characters_have_a_size_and_a_number(void **)
 {
-    (void)state;
     static const char *const texts[] = { "a", "\xc2\xb5", "\xe2\x80\xae", "\xf4\x8f\xbf\xbf" };
     static const uint32_t numbers[] = { 'a', 0xb5, 0x202e, 0x10ffff };
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
@@ -36,9 +34,8 @@ static void characters_have_a_size_and_a_number(void **state)
     }
 }
 
-static void text_is_cut_between_characters(void **state)
+static void text_is_cut_between_characters(void **)
 {
-    (void)state;
     static const size_t cuts[] = { 0, 1, 1, 1, 4 };
     for (size_t size = 0; size < sizeof cuts / sizeof *cuts; size++)
         assert_int_equal(utf8_cut("a\xe2\x82\xac", size), cuts[size]);

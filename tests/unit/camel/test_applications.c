@@ -21,9 +21,8 @@
 
 static leasehold_options *o;
 
-static int ends(void **state)
+static int ends(void **)
 {
-    (void)state;
     o = leasehold_options_unref(o);
     return clearenv();
 }
@@ -75,9 +74,8 @@ static void warns(const char *text, const char *part)
         fail_msg("%s", o->warnings[0]);
 }
 
-static void each_form_names_its_locks(void **state)
+static void each_form_names_its_locks(void **)
 {
-    (void)state;
     static const struct {
         const char *text, *named, *former, *camels;
     } cases[] = {
@@ -118,9 +116,8 @@ static void each_form_names_its_locks(void **state)
     assert_string_equal(lock(LOCK_CAMELS_AT_HOME), "Lease home/leaders-g");
 }
 
-static void an_option_overrides_both_readings(void **state)
+static void an_option_overrides_both_readings(void **)
 {
-    (void)state;
     reads(QUARKUS "resource-type=Lease\n" QUARKUS "resource-name=x");
     assert_false(locks_name_one_lease(o));
     assert_int_equal(leasehold_options_set(o, "namespace", "n"), 0);
@@ -131,17 +128,15 @@ static void an_option_overrides_both_readings(void **state)
     assert_string_equal(lock(LOCK_CAMELS), "Lease n/x-g");
 }
 
-static void a_label_of_camel_is_no_selector(void **state)
+static void a_label_of_camel_is_no_selector(void **)
 {
-    (void)state;
     rejects("camel.cluster.kubernetes.cluster-labels[app] = a,b", "app=a,b is no valid label");
     reads("selector = tier in (a,b)\ncamel.cluster.kubernetes.cluster-labels[app] = a");
     is("selector", "tier in (a,b),app=a");
 }
 
-static void yaml_is_read_as_the_frameworks_do(void **state)
+static void yaml_is_read_as_the_frameworks_do(void **)
 {
-    (void)state;
     reads("base: &base\n  podName: hidden\n  jitter-factor: 1.5\ncamel.cluster:\n  kubernetes:\n    podName: 'it''s' # why\n    <<: "
           "[*base]\n"
           "    config-map-name: ~\n    cluster-labels:\n      app: a\n      \"[x.io/tier]\": b\nroutes:\n- id: 1\n  namespace: n\n---\n");
@@ -164,9 +159,8 @@ static void yaml_is_read_as_the_frameworks_do(void **state)
     rejects("a: &a\n  b: *a", "an alias refers to itself");
 }
 
-static void keys_of_the_application_are_neither_ours_nor_typos(void **state)
+static void keys_of_the_application_are_neither_ours_nor_typos(void **)
 {
-    (void)state;
     reads("spring:\n  datasource:\n    username: shop\n    password: secret\nlogging.level.root: INFO\npassword: secret\nserver:\n");
     for (size_t i = 0; i < SETTINGS; i++)
         assert_null(o->values[i].text);
@@ -176,9 +170,8 @@ static void keys_of_the_application_are_neither_ours_nor_typos(void **state)
     assert_int_equal(o->warning_count, 0);
 }
 
-static void a_key_without_effect_gets_a_warning(void **state)
+static void a_key_without_effect_gets_a_warning(void **)
 {
-    (void)state;
     warns(NAME "=x\n" SPRING "config-mapp-name=y", "f:2: " SPRING "config-mapp-name is not used");
     warns(NAME "=x\ncamel.kubernetes.cluster.pod-name=y", "lists the prefixes");
     warns(NAME "=x\nlock.name=y", "write leasehold.lock-name");
@@ -203,9 +196,8 @@ static const char *credentials(const leasehold_options *options)
     return text;
 }
 
-static void a_credential_without_a_prefix_needs_its_server_beside_it(void **state)
+static void a_credential_without_a_prefix_needs_its_server_beside_it(void **)
 {
-    (void)state;
     static const struct {
         const char *text, *credentials;
     } cases[] = {
@@ -254,9 +246,8 @@ static void a_credential_without_a_prefix_needs_its_server_beside_it(void **stat
     assert_string_equal(lock(LOCK_NAMED), "ConfigMap home/leaders");
 }
 
-static void a_credential_without_a_prefix_goes_to_no_other_server(void **state)
+static void a_credential_without_a_prefix_goes_to_no_other_server(void **)
 {
-    (void)state;
     const char *text = "a.b=c\nserver=https://broker\nusername=u\npassword=p";
     reads(text);
     assert_int_equal(leasehold_options_set(o, "server", "https://broker"), 0);
@@ -283,9 +274,8 @@ static void a_credential_without_a_prefix_goes_to_no_other_server(void **state)
     assert_string_equal(credentials(o), "ours");
 }
 
-static void a_server_without_a_prefix_is_doubtful_beside_an_application(void **state)
+static void a_server_without_a_prefix_is_doubtful_beside_an_application(void **)
 {
-    (void)state;
     static const struct {
         const char *text, *server;
         bool is_doubtful;
@@ -310,9 +300,8 @@ static void a_server_without_a_prefix_is_doubtful_beside_an_application(void **s
     }
 }
 
-static void the_doubt_lasts_until_the_server_is_set_again(void **state)
+static void the_doubt_lasts_until_the_server_is_set_again(void **)
 {
-    (void)state;
     reads("a.b=c\nserver=https://b");
     assert_int_equal(leasehold_options_load_environment(o), 0);
     leasehold_options *copy = leasehold_options_copy(o);
@@ -326,9 +315,8 @@ static void the_doubt_lasts_until_the_server_is_set_again(void **state)
     assert_false(o->has_doubtful_server);
 }
 
-static void a_source_that_is_not_read_gets_a_warning(void **state)
+static void a_source_that_is_not_read_gets_a_warning(void **)
 {
-    (void)state;
     static const char *const variables[] = { "SPRING_APPLICATION_JSON", "spring.application.json",          "SPRING_CONFIG_IMPORT",
                                              "SPRING_CONFIG_LOCATION",  "SPRING_CONFIG_ADDITIONALLOCATION", "SPRING_CONFIG_NAME",
                                              "spring_profiles_active",  "QUARKUS_CONFIG_LOCATIONS" };
@@ -351,9 +339,8 @@ static void a_source_that_is_not_read_gets_a_warning(void **state)
     assert_int_equal(o->warning_count, 0);
 }
 
-static void a_file_of_variables_gets_a_warning(void **state)
+static void a_file_of_variables_gets_a_warning(void **)
 {
-    (void)state;
     char folder[] = "/tmp/leasehold-env-XXXXXX";
     assert_non_null(mkdtemp(folder));
     assert_int_equal(chdir(folder), 0);
@@ -364,16 +351,14 @@ static void a_file_of_variables_gets_a_warning(void **state)
     assert_int_equal(unlink(".env") + chdir("/") + rmdir(folder), 0);
 }
 
-static void only_the_application_may_have_a_nul(void **state)
+static void only_the_application_may_have_a_nul(void **)
 {
-    (void)state;
     names("csv.quote=\\u0000\n" NAME "=x", "x");
     rejects("identity=a\\u0000b", "control character");
 }
 
-static void camel_forms_the_name_of_its_lease(void **state)
+static void camel_forms_the_name_of_its_lease(void **)
 {
-    (void)state;
     static const char *const cases[][2] = {
         { "orderImport", "x-orderimport" },
         { "order_import", "x-order-import" },
@@ -407,9 +392,8 @@ static bool is_active(const char *expression)
     return o->values[SETTING_LOCK_NAME].text != NULL;
 }
 
-static void spring_has_profiles(void **state)
+static void spring_has_profiles(void **)
 {
-    (void)state;
     assert_true(is_active("a") && is_active("b") && is_active("c, a") && is_active("[c, a]") && is_active("a & (c | !d)"));
     assert_false(is_active("c") || is_active("default") || is_active("'!a'") || is_active("a & c"));
     names("#---\nspring.profiles=default\n" NAME "=x", "x");
@@ -425,9 +409,8 @@ static void spring_has_profiles(void **state)
     names(in_a_pod, "y");
 }
 
-static void quarkus_has_profiles(void **state)
+static void quarkus_has_profiles(void **)
 {
-    (void)state;
     const char *text = "%prod." NAME "=prod\n%prod,eu." NAME "=both\n%dev." NAME "=${NONE}\n" NAME "=plain";
     names(text, "prod");
     names("\"%prod\":\n  " NAME ": x", "x");
@@ -438,9 +421,8 @@ static void quarkus_has_profiles(void **state)
     names(text, "plain");
 }
 
-static void files_of_profiles_and_variables_override(void **state)
+static void files_of_profiles_and_variables_override(void **)
 {
-    (void)state;
     char folder[] = "/tmp/leasehold-profiles-XXXXXX", main_file[64], profiles_file[64];
     assert_non_null(mkdtemp(folder));
     snprintf(main_file, sizeof main_file, "%s/application.properties", folder);
@@ -462,9 +444,8 @@ static void files_of_profiles_and_variables_override(void **state)
     assert_int_equal(unlink(profiles_file) + rmdir(folder), 0);
 }
 
-static void placeholders_need_a_value_only_where_it_counts(void **state)
+static void placeholders_need_a_value_only_where_it_counts(void **)
 {
-    (void)state;
     names(SPRING "id=${random.uuid}\n" NAME "=${NONE}\n" NAME "=x", "x");
     names("a.lockName=x\n" NAME "=${a.lock-name:${NONE}}", "x");
     names("a.which=b\na.b=x\n" NAME "=${a.${a.which}}", "x");
@@ -488,9 +469,8 @@ static const char *repeated(const char *begin, const char *before, const char *a
     return text;
 }
 
-static void limits_are_named(void **state)
+static void limits_are_named(void **)
 {
-    (void)state;
     reads(repeated("spring.profiles.active=", "p", ",", "", PROFILES_MAX));
     rejects(repeated("spring.profiles.active=", "p", ",", "", PROFILES_MAX + 1), "at most 32 profiles");
     reads(repeated("---\n", "{k", ": ", "}", FLATTEN_DEPTH_MAX));
@@ -501,9 +481,8 @@ static void limits_are_named(void **state)
 }
 
 /* Without these limits, libyaml needs seconds for a file of this size. */
-static void yaml_has_the_limits_of_all_readers(void **state)
+static void yaml_has_the_limits_of_all_readers(void **)
 {
-    (void)state;
     reads(repeated("---\nspring.routes: ", "[", ", ", "]", YAML_DEPTH_MAX - 1));
     rejects(repeated("---\nspring.routes: ", "[", ", ", "]", YAML_DEPTH_MAX), "f:2: the YAML is too deep: it may have 100 levels");
     rejects(repeated("---\na: b\n---\nspring.routes: ", "[", ", ", "", 20000), "f:4: the YAML is too deep");

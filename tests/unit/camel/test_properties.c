@@ -23,9 +23,8 @@ static void reads(const char *text, const char *name, const char *value, int lin
     free(copy);
 }
 
-static void every_form_of_a_line_is_read(void **state)
+static void every_form_of_a_line_is_read(void **)
 {
-    (void)state;
     reads("a=b", "a", "b", 1);
     reads("  a = b  \r\n", "a", "b", 1);
     reads("a:b", "a", "b", 1);
@@ -53,9 +52,8 @@ static void has_form(const char *text, enum property_form form, const char *valu
     free(copy);
 }
 
-static void quotes_and_comments_are_seen(void **state)
+static void quotes_and_comments_are_seen(void **)
 {
-    (void)state;
     has_form("a = b", PROPERTY_PLAIN, "b");
     has_form("alone", PROPERTY_NO_VALUE, "");
     has_form("a = b#c", PROPERTY_PLAIN, "b#c");
@@ -86,9 +84,8 @@ static void fails(const char *text, int line)
     free(copy);
 }
 
-static void what_is_no_line_is_told(void **state)
+static void what_is_no_line_is_told(void **)
 {
-    (void)state;
     fails("a = \\u12", 1);
     fails("a=b\n\nc = \\ud83d", 3);
     fails("a = \\ude00", 1);
@@ -118,9 +115,8 @@ static void refuses(const char *text, const char *sentence)
     leasehold_options_unref(o);
 }
 
-static void camels_names_are_ours(void **state)
+static void camels_names_are_ours(void **)
 {
-    (void)state;
     leasehold_options *o = parse("leaseDurationSeconds = 30\nrenewDeadlineSeconds: 20\nretryPeriodSeconds 4\n"
                                  "retryOnErrorIntervalSeconds=7\nwatchRefreshIntervalSeconds=-1\njitterFactor=1.5\n"
                                  "kubernetesResourcesNamespace=team\nconfigMapName=locks\npodName=reports-1\n"
@@ -154,9 +150,8 @@ static void camels_names_are_ours(void **state)
     leasehold_options_unref(o);
 }
 
-static void camels_connection_is_ours(void **state)
+static void camels_connection_is_ours(void **)
 {
-    (void)state;
     leasehold_options *o =
         parse("masterUrl = https://k:6443\noauthToken = t\nusername = u\npassword = p\ncaCertFile = ca\ncaCertData = QQ==\n"
               "clientCertFile = c\nclientCertData = QQ==\nclientKeyFile = k\nclientKeyData = QQ==\nclientKeyAlgo = EC\n"
@@ -189,9 +184,8 @@ static void camels_connection_is_ours(void **state)
     leasehold_options_unref(o);
 }
 
-static void a_secret_is_not_shown(void **state)
+static void a_secret_is_not_shown(void **)
 {
-    (void)state;
     leasehold_options *o = leasehold_options_new();
     char *much = calloc(1, SETTING_TEXT_MAX + 10);
     memset(much, 'S', SETTING_TEXT_MAX + 1);
@@ -203,9 +197,8 @@ static void a_secret_is_not_shown(void **state)
     leasehold_options_unref(o);
 }
 
-static void settings_are_read_as_people_write_them(void **state)
+static void settings_are_read_as_people_write_them(void **)
 {
-    (void)state;
     leasehold_options *o = parse("\xef\xbb\xbfidentity = \"a-1\" # first\nlease-duration = 20s # long\ninsecure-skip-tls-verify = 'True'\n"
                                  "user-agent = \\\"x\\\"\npassword = a#b\nlabel-pod = a=b #c");
     is(o, "identity", "a-1");
@@ -227,9 +220,8 @@ static void settings_are_read_as_people_write_them(void **state)
 }
 
 /* As Spring Boot, Quarkus and Camel Main have it: the names of a whole program, and placeholders. */
-static void an_application_properties_works_whole(void **state)
+static void an_application_properties_works_whole(void **)
 {
-    (void)state;
     setenv("TEST_POD_NAME", "reports-7", 1);
     leasehold_options *o =
         parse("spring.application.name=reports\ndebug=true\nserver.port=8080 # http\nspring.main.banner-mode\n"
@@ -275,9 +267,8 @@ static void an_application_properties_works_whole(void **state)
     refuses("camel.cluster.kubernetes.lease-resource-type = Secret", "f:1: leaseResourceType is Secret, but must be ConfigMap or Lease");
 }
 
-static void bad_values_of_camels_names_are_refused(void **state)
+static void bad_values_of_camels_names_are_refused(void **)
 {
-    (void)state;
     refuses("identity = x\nleaseDurationSeconds = 20s", "f:2: leaseDurationSeconds is 20s, but must be a whole number of seconds");
     refuses("leaseDurationSeconds = 1.5", "f:1: leaseDurationSeconds is 1.5, but must be a whole number of seconds");
     refuses("clusterLabels[app = x", "f:1: clusterLabels[app is not of the form clusterLabels[key]");

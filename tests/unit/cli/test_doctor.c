@@ -44,11 +44,10 @@ static struct doctor_settings good_settings(void)
                                                    .renew_interval_ns = 4 * SECOND_NS } };
 }
 
-static void settings(void **state)
+static void settings(void **)
 {
     struct doctor_report r = { .count = 0 };
     struct doctor_settings s = good_settings();
-    (void)state;
     doctor_judge_settings(&s, &r);
     found(&r, DOCTOR_OK, "lease-duration 15s, renew-deadline 10s, renew-interval 4s, so an answer may take 4.5s", "");
     s.file = "/etc/l";
@@ -73,10 +72,9 @@ static void judge_effects(const char *name, const char *value, const char *other
     leasehold_options_unref(o);
 }
 
-static void settings_without_effect(void **state)
+static void settings_without_effect(void **)
 {
     struct doctor_report r;
-    (void)state;
     judge_effects("priority", "a=1,b=2", "place", "a", &r);
     assert_int_equal(r.count, 0);
     judge_effects("retry-on-error-interval", "15s", "lease-duration", "15s", &r);
@@ -87,11 +85,10 @@ static void settings_without_effect(void **state)
     found(&r, DOCTOR_WARN, "pauses for 16s", "less than lease-duration");
 }
 
-static void trial_write(void **state)
+static void trial_write(void **)
 {
     struct doctor_report r = { .count = 0 };
     struct doctor_write w = { .kind = "Lease", .name = "g", .message = "exceeded quota: q" };
-    (void)state;
     w.status = 403;
     doctor_judge_write(&w, &r);
     assert_int_equal(r.count, 0);
@@ -112,7 +109,7 @@ static void trial_write(void **state)
     found(&r, DOCTOR_FAIL, "rejects a trial write of Lease g: exceeded quota: q", "quota or policy");
 }
 
-static void server(void **state)
+static void server(void **)
 {
     const struct doctor_server good = { .source = "c",
                                         .url = "https://h:6443",
@@ -125,7 +122,6 @@ static void server(void **state)
                                         .now_us = NOW_US };
     struct doctor_report r = { .count = 0 };
     struct doctor_server s = good;
-    (void)state;
     assert_true(doctor_judge_server(&s, &r));
     found(&r, DOCTOR_OK, "answers as v1.36.3", "");
     found(&r, DOCTOR_OK, "good until 2026-03-04", "");
@@ -181,10 +177,9 @@ static void server(void **state)
     found(&r, DOCTOR_FAIL, "there is no kubeconfig", "");
 }
 
-static void self_and_namespace(void **state)
+static void self_and_namespace(void **)
 {
     struct doctor_report r = { .count = 0 };
-    (void)state;
     doctor_judge_self(&(struct doctor_self){ .status = 201, .message = "", .name = "system:serviceaccount:d:a" }, &r);
     found(&r, DOCTOR_OK, "accepts the credentials as user system:serviceaccount:d:a", "");
     doctor_judge_self(&(struct doctor_self){ .status = 201, .message = "", .name = "system:anonymous" }, &r);
@@ -227,11 +222,10 @@ static struct doctor_rights two_rights(enum doctor_answer update, enum doctor_an
                                                .message = "" } } };
 }
 
-static void rights(void **state)
+static void rights(void **)
 {
     struct doctor_report r = { .count = 0 };
     struct doctor_rights all = two_rights(DOCTOR_ALLOWED, DOCTOR_ALLOWED);
-    (void)state;
     doctor_judge_rights(&all, &r);
     found(&r, DOCTOR_OK, "allowed in namespace n: update leases/g, create leases", "");
     all = two_rights(DOCTOR_DENIED, DOCTOR_ALLOWED);
@@ -254,11 +248,10 @@ static void rights(void **state)
     found(&r, DOCTOR_WARN, "no self-reviews", "the log of your candidates");
 }
 
-static void clock_difference(void **state)
+static void clock_difference(void **)
 {
     struct doctor_report r = { .count = 0 };
     struct doctor_clock c = { .warn_us = 500000 };
-    (void)state;
     doctor_judge_clock(&c, &r);
     found(&r, DOCTOR_WARN, "sends no time", "");
     /* Two answers around a change of the second: the server's clock is ours, but for the way. */
@@ -281,12 +274,11 @@ static void clock_difference(void **state)
     found(&r, DOCTOR_WARN, "a clock was set during the check", "time synchronisation");
 }
 
-static void latency(void **state)
+static void latency(void **)
 {
     struct doctor_report r = { .count = 0 };
     const struct doctor_settings s = good_settings(); /* an answer may take 4.5 s */
     struct doctor_latency l = { .path_of = "the lock", .count = 3, .ns = { 30000000, 10000000, 20000000 } };
-    (void)state;
     doctor_judge_latency(&l, &s, &r);
     found(&r, DOCTOR_OK, "half within 20.0 ms, all within 30.0 ms, where renew-deadline and renew-interval allow 4.5s", "");
     l.ns[1] = 5 * SECOND_NS / 2;
@@ -367,7 +359,7 @@ static bool follow_advice(int lease_s, const char *timing, const char *others, i
     return true;
 }
 
-static void advised_settings_are_accepted_and_end_the_warnings(void **state)
+static void advised_settings_are_accepted_and_end_the_warnings(void **)
 {
     static const int leases_s[] = { 2, 5, 15, 60, 600 };
     static const char *const timings[] = {
@@ -387,7 +379,6 @@ static void advised_settings_are_accepted_and_end_the_warnings(void **state)
                                           "--outlive=30s --outlive-key-file=k",
                                           "--outlive=1h --outlive-key-file=k" };
     int followed = 0;
-    (void)state;
     for (size_t i = 0; i < sizeof leases_s / sizeof *leases_s; i++)
         for (size_t j = 0; j < sizeof timings / sizeof *timings; j++)
             for (size_t k = 0; k < sizeof others / sizeof *others; k++)
@@ -417,12 +408,11 @@ static struct doctor_lock held_lock(void)
     return l;
 }
 
-static void a_grown_lease_is_no_reason_for_a_warning(void **state)
+static void a_grown_lease_is_no_reason_for_a_warning(void **)
 {
     struct doctor_report r = { .count = 0 };
     struct doctor_lock l = held_lock();
     char advice[DOCTOR_TEXT_MAX];
-    (void)state;
     assert_true(advice_for("--drain-timeout 280s", 10, advice));
     assert_string_equal(advice, "");
 
@@ -438,11 +428,10 @@ static void a_grown_lease_is_no_reason_for_a_warning(void **state)
     found(&r, DOCTOR_WARN, "the leader has lease-duration 14s", "in its Pod");
 }
 
-static void a_lock_whose_holder_has_heirs(void **state)
+static void a_lock_whose_holder_has_heirs(void **)
 {
     struct doctor_report r = { .count = 0 };
     struct doctor_lock l = held_lock();
-    (void)state;
     l.outlives = true;
     snprintf(l.facts.heirs_text, sizeof l.facts.heirs_text, "its heirs b and c");
     doctor_judge_lock(&l, &r);
@@ -481,11 +470,10 @@ static void a_lock_whose_holder_has_heirs(void **state)
     found(&r, DOCTOR_FAIL, "no candidate creates it", "deploy/outlive.yaml");
 }
 
-static void the_lock(void **state)
+static void the_lock(void **)
 {
     struct doctor_report r = { .count = 0 };
     struct doctor_lock l = held_lock();
-    (void)state;
     doctor_judge_lock(&l, &r);
     assert_int_equal(r.count, 1);
     found(&r, DOCTOR_OK, "a leads with Lease g, renewed 2s ago", "");
@@ -551,11 +539,10 @@ static void the_lock(void **state)
     found(&r, DOCTOR_FAIL, "cannot read Lease g: timed out", "server");
 }
 
-static void the_machine(void **state)
+static void the_machine(void **)
 {
     struct doctor_report r = { .count = 0 };
     struct doctor_machine m = { .memory_limit = UINT64_MAX, .proc = true };
-    (void)state;
     doctor_judge_machine(&m, &r);
     assert_int_equal(r.count, 3);
     found(&r, DOCTOR_OK, "timer that `run` needs works", "");
@@ -572,11 +559,10 @@ static void the_machine(void **state)
     found(&r, DOCTOR_WARN, "cgroup v1", "docker pause");
 }
 
-static void limits_of_a_report(void **state)
+static void limits_of_a_report(void **)
 {
     static struct doctor_report r;
     char long_text[2 * DOCTOR_TEXT_MAX];
-    (void)state;
     memset(long_text, 'x', sizeof long_text);
     long_text[sizeof long_text - 1] = '\0';
     for (int i = 0; i <= DOCTOR_FINDINGS_MAX; i++)

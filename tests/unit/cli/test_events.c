@@ -15,15 +15,13 @@
 
 static int pipe_ends[2];
 
-static int open_pipe(void **state)
+static int open_pipe(void **)
 {
-    (void)state;
     return pipe2(pipe_ends, O_CLOEXEC);
 }
 
-static int close_pipe(void **state)
+static int close_pipe(void **)
 {
-    (void)state;
     close(pipe_ends[0]);
     close(pipe_ends[1]);
     return 0;
@@ -62,18 +60,16 @@ static leasehold_event warning(const char *text)
     return e;
 }
 
-static void a_line_of_text_stays_one_line(void **state)
+static void a_line_of_text_stays_one_line(void **)
 {
-    (void)state;
     struct event_output out = { .fd = pipe_ends[1] };
     leasehold_event e = warning("he said\nno\x1b[2J");
     assert_int_equal(events_write(&out, &e), 0);
     assert_string_equal(written(), "2026-11-23T03:14:35.000001Z leasehold: he said\\x0ano\\x1b[2J\n");
 }
 
-static void a_line_of_json_has_every_key(void **state)
+static void a_line_of_json_has_every_key(void **)
 {
-    (void)state;
     struct event_output out = { .fd = pipe_ends[1], .json = true };
     leasehold_event e = warning("no");
     assert_int_equal(events_write(&out, &e), 0);
@@ -82,18 +78,16 @@ static void a_line_of_json_has_every_key(void **state)
                         "\"reason\":\"no\",\"time\":\"2026-11-23T03:14:35.000001Z\",\"boottime_ns\":7}\n");
 }
 
-static void what_has_no_line_is_passed_over(void **state)
+static void what_has_no_line_is_passed_over(void **)
 {
-    (void)state;
     struct event_output out = { .fd = -1 };
     leasehold_event extended = { .kind = LEASEHOLD_EVENT_EXTENDED }, closed = { .kind = LEASEHOLD_EVENT_CLOSED };
     assert_int_equal(events_write(&out, &extended), 0);
     assert_int_equal(events_write(&out, &closed), 0);
 }
 
-static void a_reader_that_does_not_read_is_not_waited_for(void **state)
+static void a_reader_that_does_not_read_is_not_waited_for(void **)
 {
-    (void)state;
     struct event_output out = { .fd = pipe_ends[1], .never_waits = true };
     leasehold_event e = warning("unread");
     fill();
@@ -111,9 +105,8 @@ static void a_reader_that_does_not_read_is_not_waited_for(void **state)
     assert_null(strstr(text, "unread"));
 }
 
-static void a_full_disk_and_a_closed_pipe_are_errors(void **state)
+static void a_full_disk_and_a_closed_pipe_are_errors(void **)
 {
-    (void)state;
     int full = open("/dev/full", O_WRONLY | O_CLOEXEC);
     leasehold_event e = warning("x");
     assert_true(full >= 0);
@@ -126,9 +119,8 @@ static void a_full_disk_and_a_closed_pipe_are_errors(void **state)
     assert_int_equal(errno, EBADF);
 }
 
-static void the_leader_alone_is_a_line(void **state)
+static void the_leader_alone_is_a_line(void **)
 {
-    (void)state;
     struct leasehold_record record = { .size = sizeof record, .token = "42", .lock_uid = "u" };
     struct event_output out = { .fd = pipe_ends[1] };
     assert_int_equal(events_write_leader(&out, "g", &record, "a\n"), 0);

@@ -5,7 +5,6 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -35,9 +34,8 @@ int rename(const char *from, const char *to)
     return renameat(AT_FDCWD, from, AT_FDCWD, to);
 }
 
-static void complain(const char *where, int error)
+static void complain(const char *, int error)
 {
-    (void)where;
     complaint_error = error;
     atomic_fetch_add(&complaints, 1);
 }
@@ -69,9 +67,8 @@ static void moment(void)
         assert_true(condition);                                                                                                            \
     } while (0)
 
-static int setup(void **state)
+static int setup(void **)
 {
-    (void)state;
     static const char fresh[] = "/tmp/leasehold-file-writer-XXXXXX";
     memcpy(folder, fresh, sizeof fresh);
     complaints = 0;
@@ -82,16 +79,14 @@ static int setup(void **state)
     return 0;
 }
 
-static int teardown(void **state)
+static int teardown(void **)
 {
-    (void)state;
     unlink(path);
     return rmdir(folder); /* fails where a draft was left */
 }
 
-static void the_newest_text_is_there_for_all_to_read(void **state)
+static void the_newest_text_is_there_for_all_to_read(void **)
 {
-    (void)state;
     struct file_writer *w = NULL;
     struct stat st;
     mode_t before = umask(077);
@@ -108,9 +103,8 @@ static void the_newest_text_is_there_for_all_to_read(void **state)
     assert_int_equal(complaints, 0);
 }
 
-static void a_disk_that_hangs_keeps_nobody_waiting(void **state)
+static void a_disk_that_hangs_keeps_nobody_waiting(void **)
 {
-    (void)state;
     struct file_writer *w = NULL;
     pthread_mutex_lock(&disk);
     assert_int_equal(file_writer_open(path, complain, &w), 0);
@@ -128,9 +122,8 @@ static void a_disk_that_hangs_keeps_nobody_waiting(void **state)
     assert_int_equal(renames_begun, 2);
 }
 
-static void a_failure_is_told_once_and_tried_again(void **state)
+static void a_failure_is_told_once_and_tried_again(void **)
 {
-    (void)state;
     struct file_writer *w = NULL;
     assert_int_equal(file_writer_open(path, complain, &w), 0);
     assert_int_equal(rmdir(folder), 0);
@@ -145,9 +138,8 @@ static void a_failure_is_told_once_and_tried_again(void **state)
     assert_int_equal(complaints, 1);
 }
 
-static void a_draft_in_the_way_is_not_written_through(void **state)
+static void a_draft_in_the_way_is_not_written_through(void **)
 {
-    (void)state;
     char draft[PATH_SIZE], victim[PATH_SIZE];
     struct stat st;
     struct file_writer *w = NULL;
@@ -164,9 +156,8 @@ static void a_draft_in_the_way_is_not_written_through(void **state)
     unlink(victim);
 }
 
-static void what_cannot_be_is_said_at_once(void **state)
+static void what_cannot_be_is_said_at_once(void **)
 {
-    (void)state;
     char sentence[MESSAGE_MAX], other[PATH_SIZE + 16];
     assert_int_equal(file_check("", sentence), -1);
     assert_non_null(strstr(sentence, "not a file name"));

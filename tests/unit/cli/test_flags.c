@@ -38,9 +38,8 @@ static void assert_value(enum setting_id id, const char *expected)
     assert_string_equal(options_value(a.options, id), expected);
 }
 
-static void options_and_names_in_any_order(void **state)
+static void options_and_names_in_any_order(void **)
 {
-    (void)state;
     int code;
     assert_true(
         PARSE("g", "--lease-duration", "20s", "-p", "h", "--renew-deadline=12s", "--value", "--plain", "-n", "there", "-vv", "-ojson"));
@@ -58,9 +57,8 @@ static void options_and_names_in_any_order(void **state)
     flags_free(&a);
 }
 
-static void behind_two_dashes_nothing_is_ours(void **state)
+static void behind_two_dashes_nothing_is_ours(void **)
 {
-    (void)state;
     int code;
     assert_true(PARSE("g", "--", "ls", "--identity", "x", "--", "-v"));
     assert_int_equal(a.operands_count, 1);
@@ -74,9 +72,8 @@ static void behind_two_dashes_nothing_is_ours(void **state)
     flags_free(&a);
 }
 
-static void the_last_of_a_flag_counts_however_often(void **state)
+static void the_last_of_a_flag_counts_however_often(void **)
 {
-    (void)state;
     int code;
     const char *words[WORDS_MAX] = { NULL };
     for (size_t i = 0; i < WORDS_MAX - 4; i += 2) {
@@ -90,9 +87,8 @@ static void the_last_of_a_flag_counts_however_often(void **state)
     flags_free(&a);
 }
 
-static void each_group_may_be_a_flag_of_its_own(void **state)
+static void each_group_may_be_a_flag_of_its_own(void **)
 {
-    (void)state;
     int code;
     assert_true(PARSE("--as-group", "a", "--as-group", "b,c", "--as-group=d e"));
     assert_value(SETTING_AS_GROUP, "a\nb,c\nd e");
@@ -112,9 +108,8 @@ static void each_group_may_be_a_flag_of_its_own(void **state)
     flags_free(&a);
 }
 
-static void flags_win_over_environment_over_file(void **state)
+static void flags_win_over_environment_over_file(void **)
 {
-    (void)state;
     int code;
     char path[] = "/tmp/leasehold-test-XXXXXX";
     int fd = mkstemp(path);
@@ -143,9 +138,8 @@ static void flags_win_over_environment_over_file(void **state)
     unsetenv("LEASEHOLD_PORT");
 }
 
-static void short_options_may_have_an_equals_sign(void **state)
+static void short_options_may_have_an_equals_sign(void **)
 {
-    (void)state;
     int code;
     assert_true(PARSE("-o=json", "-n=there"));
     assert_true(a.json);
@@ -163,9 +157,8 @@ static void short_options_may_have_an_equals_sign(void **state)
 }
 
 /* The commands that run for long, here `run`, take their own options from there, too. */
-static void options_of_run_come_from_environment_and_file(void **state)
+static void options_of_run_come_from_environment_and_file(void **)
 {
-    (void)state;
     int code;
     char path[] = "/tmp/leasehold-test-XXXXXX";
     FILE *file = fdopen(mkstemp(path), "w");
@@ -174,7 +167,7 @@ static void options_of_run_come_from_environment_and_file(void **state)
     fclose(file);
     static const struct setting flags[] = {
         { "drain-timeout", 0, "DURATION", .help = "" }, { "once", 0, NULL, .help = "" }, { "http", 0, "ADDRESS", .help = "" },
-        { "signal-group", 0, NULL, .help = "" },        { "one-of", 0, "", .help = "" }, { 0 }
+        { "signal-group", 0, NULL, .help = "" },        { "one-of", 0, "", .help = "" }, {}
     };
     static const struct command command = { .name = "run", .flags = flags, .settings = ALL, .traits = COMMAND_RUNS_LONG };
     char run[] = "run", config[] = "--config", http[] = "--http=:3", not_once[] = "--once=no", name[] = "g";
@@ -223,9 +216,8 @@ static void options_of_run_come_from_environment_and_file(void **state)
     unlink(path);
 }
 
-static void a_stored_file_keeps_the_key_group(void **state)
+static void a_stored_file_keeps_the_key_group(void **)
 {
-    (void)state;
     int code;
     static const struct command command = { .name = "run", .flags = run_flags, .settings = ALL, .traits = COMMAND_RUNS_LONG };
     char path[] = "/tmp/leasehold-test-XXXXXX", run[] = "run", config[] = "--config", *words[] = { run, config, path, NULL };
@@ -239,9 +231,8 @@ static void a_stored_file_keeps_the_key_group(void **state)
     unlink(path);
 }
 
-static void what_is_wrong_ends_with_2_and_nothing_to_free(void **state)
+static void what_is_wrong_ends_with_2_and_nothing_to_free(void **)
 {
-    (void)state;
     int code = 0;
     const char *const wrong[][3] = {
         { "--no-such" },           { "-x" },           { "--identity" },        { "-n" },         { "--plain=x" },
@@ -256,9 +247,8 @@ static void what_is_wrong_ends_with_2_and_nothing_to_free(void **state)
     }
 }
 
-static void as_many_names_as_there_is_room_for(void **state)
+static void as_many_names_as_there_is_room_for(void **)
 {
-    (void)state;
     int code;
     const char *words[WORDS_MAX] = { NULL };
     for (size_t i = 0; i < OPERANDS_MAX; i++)
@@ -272,9 +262,8 @@ static void as_many_names_as_there_is_room_for(void **state)
 }
 
 /* No flag, and so no variable of ours, can be one that Kubernetes injects for a Service of our name. */
-static void no_setting_is_called_as_kubernetes_calls_services(void **state)
+static void no_setting_is_called_as_kubernetes_calls_services(void **)
 {
-    (void)state;
     for (size_t i = 0; i < SETTINGS; i++) {
         assert_int_not_equal(strncmp(settings_table[i].name, "port", 4), 0);
         assert_int_not_equal(strncmp(settings_table[i].name, "service-", 8), 0);

@@ -36,58 +36,51 @@ static void expect(const char *events, const char *verdicts)
     assert_string_equal(got, verdicts);
 }
 
-static void failures_in_a_row_mean_that_the_worker_hangs(void **unused)
+static void failures_in_a_row_mean_that_the_worker_hangs(void **)
 {
-    (void)unused;
     expect("S--+--+---", /**/
            "         H");
 }
 
-static void without_a_worker_no_result_counts(void **unused)
+static void without_a_worker_no_result_counts(void **)
 {
-    (void)unused;
     expect("---S--E---S--", /**/
            "             ");
 }
 
-static void the_candidate_waits_until_the_check_succeeds(void **unused)
+static void the_candidate_waits_until_the_check_succeeds(void **)
 {
-    (void)unused;
     expect("S---Eoooooooooooo+--", /**/
            "   H             R  ");
 }
 
-static void it_campaigns_if_no_other_candidate_leads(void **unused)
+static void it_campaigns_if_no_other_candidate_leads(void **)
 {
-    (void)unused;
     expect("S---E----", /* a check that needs a running worker */
            "   H   A ");
     expect("S---Eooo----", /**/
            "   H       A");
 }
 
-static void if_it_fails_everywhere_somebody_works_longer_each_time(void **unused)
+static void if_it_fails_everywhere_somebody_works_longer_each_time(void **)
 {
-    (void)unused;
     expect("S---E---S------E---S------------", /**/
            "   H   A      H   A            H");
     expect("S---E---S-+---E---S------", /* one success is enough */
            "   H   A     H   A      H");
 }
 
-static void the_next_worker_starts_with_no_failures(void **unused)
+static void the_next_worker_starts_with_no_failures(void **)
 {
-    (void)unused;
     expect("S--ES--+---", /**/
            "          H");
     expect("S---E+S---", /**/
            "   H R   H");
 }
 
-static void a_program_defers_to_others_until_its_check_has_passed(void **unused)
+static void a_program_defers_to_others_until_its_check_has_passed(void **)
 {
     struct health h = { .interval_ns = S, .alone_ns = 4 * S, .failures_max = 3 };
-    (void)unused;
     health_started(&h);
     assert_int_equal(health_defer(&h, 1 * S, false), 5 * S);
     assert_int_equal(health_defer(&h, 6 * S, false), 5 * S);
@@ -101,10 +94,9 @@ static void a_program_defers_to_others_until_its_check_has_passed(void **unused)
     assert_int_equal(health_defer(&h, 62 * S, true), 0);
 }
 
-static void each_worker_must_pass_a_check_of_its_own(void **unused)
+static void each_worker_must_pass_a_check_of_its_own(void **)
 {
     struct health h = { .interval_ns = S, .alone_ns = 4 * S, .failures_max = 1 };
-    (void)unused;
     health_started(&h);
     health_result(&h, 1 * S, false, false);
     assert_int_equal(health_result(&h, 2 * S, true, true), HEALTH_RECOVERED);

@@ -12,8 +12,8 @@
  * R: the same, and the warning is due. At a blank, nothing happens. */
 static void play(const char *trace)
 {
-    struct hung_writes h = { 0 };
-    struct hung_writes_sample s = { 0 };
+    struct hung_writes h = {};
+    struct hung_writes_sample s = {};
     for (const char *at = trace; *at; at++) {
         s.unanswered_writes += *at == 't';
         s.answered_writes += *at == 'w';
@@ -24,22 +24,19 @@ static void play(const char *trace)
     }
 }
 
-static void it_warns_from_the_fourth_round_on(void **state)
+static void it_warns_from_the_fourth_round_on(void **)
 {
-    (void)state;
     play("r tr tr tr tR r tR");
     play("rwc trr ttr tr tR wc tr tr tr tR");
 }
 
-static void an_outage_is_one_round(void **state)
+static void an_outage_is_one_round(void **)
 {
-    (void)state;
     play("rwc ttttt rrr wc");
 }
 
-static void a_write_that_gets_through_ends_the_count(void **state)
+static void a_write_that_gets_through_ends_the_count(void **)
 {
-    (void)state;
     play("tr tr tr w tr tr tr w");
     play("tcr tcr tcr tcr");       /* only the answers are late */
     play("tr tr tr c tr tr tr c"); /* another candidate writes */

@@ -89,18 +89,16 @@ static void expect(bool two, const char *events, const char *orders)
     assert_string_equal(got, orders);
 }
 
-static void one_lease_is_enough_for_a_group(void **unused)
+static void one_lease_is_enough_for_a_group(void **)
 {
-    (void)unused;
     expect(false, "LEERXLEDXLKX", /**/
            "SEEr SEd Sk ");
     expect(false, "LDFCELRDK", /**/
            "Sd CE!rdk");
 }
 
-static void work_starts_when_both_leases_are_led(void **unused)
+static void work_starts_when_both_leases_are_led(void **)
 {
-    (void)unused;
     expect(true, "LElX", /**/
            "c S ");
     expect(true, "LRXl", /* a term that came too late */ /**/
@@ -108,25 +106,22 @@ static void work_starts_when_both_leases_are_led(void **unused)
     expect(true, "l", "!");
 }
 
-static void work_has_the_time_of_the_shorter_lease(void **unused)
+static void work_has_the_time_of_the_shorter_lease(void **)
 {
-    (void)unused;
     expect(true, "LlEEeEe", /* only the renewal of the older lease moves the deadline */ /**/
            "cSE EEE");
 }
 
-static void the_loss_of_one_lease_ends_the_work(void **unused)
+static void the_loss_of_one_lease_ends_the_work(void **)
 {
-    (void)unused;
     expect(true, "LlKX", "cSk ");
     expect(true, "LlkX", "cSk ");
     expect(true, "LlrRdKk", /* each order is given once, and then only a more urgent one */ /**/
            "cSr dk ");
 }
 
-static void frozen_work_continues_when_both_leases_are_renewed(void **unused)
+static void frozen_work_continues_when_both_leases_are_renewed(void **)
 {
-    (void)unused;
     expect(true, "LlDdFCcE", /**/
            "cSd   CE");
     expect(true, "LlDFcdCc", /* the second lease ends during the pause, too */ /**/
@@ -135,18 +130,16 @@ static void frozen_work_continues_when_both_leases_are_renewed(void **unused)
            "cSd    Cd ");
 }
 
-static void frozen_work_is_killed_if_either_lease_is_given_up(void **unused)
+static void frozen_work_is_killed_if_either_lease_is_given_up(void **)
 {
-    (void)unused;
     expect(true, "LlDFCr", /**/
            "cSd  k");
     expect(true, "LlDFcK", /**/
            "cSd  k");
 }
 
-static void the_second_lease_can_be_waived(void **unused)
+static void the_second_lease_can_be_waived(void **)
 {
-    (void)unused;
     expect(true, "LWErX", /**/
            "cSE  ");
     expect(true, "WL", " S");
@@ -155,9 +148,8 @@ static void the_second_lease_can_be_waived(void **unused)
 }
 
 /* An answer that comes just after the end of the term causes both events, with the same kill time. */
-static void a_renewal_that_comes_with_the_stop_is_passed_on(void **unused)
+static void a_renewal_that_comes_with_the_stop_is_passed_on(void **)
 {
-    (void)unused;
     struct lease_set set = { .state = LEASE_SET_NONE };
     struct lease_set_event e = { .kind = LEASE_SET_STARTED_LEADING, .term = 7, .stop_at_ns = 8, .kill_at_ns = 10 };
     assert_int_equal(lease_set_step(&set, &e), LEASE_SET_START);

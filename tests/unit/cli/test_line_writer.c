@@ -19,10 +19,9 @@
 
 static int pipe_ends[2];
 
-static int open_full_pipe(void **state)
+static int open_full_pipe(void **)
 {
     static const char bytes[PIPE_BUF];
-    (void)state;
     if (pipe2(pipe_ends, O_CLOEXEC) < 0)
         return -1;
     fcntl(pipe_ends[1], F_SETFL, O_NONBLOCK);
@@ -31,9 +30,8 @@ static int open_full_pipe(void **state)
     return fcntl(pipe_ends[1], F_SETFL, 0);
 }
 
-static int close_pipe(void **state)
+static int close_pipe(void **)
 {
-    (void)state;
     close(pipe_ends[0]);
     return close(pipe_ends[1]);
 }
@@ -60,9 +58,8 @@ static int put(struct line_writer *w, const char *text)
     return line_writer_put(w, strdup(text), strlen(text), 0);
 }
 
-static void lines_wait_in_their_order(void **state)
+static void lines_wait_in_their_order(void **)
 {
-    (void)state;
     struct line_writer *w = NULL;
     assert_int_equal(line_writer_open(pipe_ends[1], &w), 0);
     assert_int_equal(line_writer_stuck_ns(w), 0);
@@ -77,9 +74,8 @@ static void lines_wait_in_their_order(void **state)
     assert_int_equal(line_writer_close(w, 60 * SECOND), 0);
 }
 
-static void more_lines_than_may_wait_are_left_out(void **state)
+static void more_lines_than_may_wait_are_left_out(void **)
 {
-    (void)state;
     static char line[LINE_WRITER_MAX / 4 + 1];
     struct line_writer *w = NULL;
     memset(line, 'x', sizeof line - 1);
@@ -98,9 +94,8 @@ static void more_lines_than_may_wait_are_left_out(void **state)
         assert_true(read(pipe_ends[0], rest, sizeof rest) > 0);
 }
 
-static void one_line_now_or_never(void **state)
+static void one_line_now_or_never(void **)
 {
-    (void)state;
     static char drained[1 << 20], large[PIPE_BUF + 1];
     assert_int_equal(write_now(pipe_ends[1], "x\n", 2), -1);
     assert_int_equal(errno, EAGAIN);

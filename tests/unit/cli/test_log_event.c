@@ -24,9 +24,8 @@ static void expect(const struct log_event *log_event, const char *duration, cons
     assert_string_equal(text, sentence);
 }
 
-static void the_words(void **unused)
+static void the_words(void **)
 {
-    (void)unused;
     expect(&(struct log_event){ .kind = LOG_EVENT_STARTED, .pid = 7 }, NULL, NULL, "leading; started the worker (PID 7)");
     expect(&(struct log_event){ .kind = LOG_EVENT_STOPPING, .reason = SUPERVISOR_REASON_CLOSED }, NULL, NULL,
            "stopping the worker: leasehold was asked to exit");
@@ -41,11 +40,10 @@ static void the_words(void **unused)
     expect(&(struct log_event){ .kind = LOG_EVENT_REACHABLE }, "32s", NULL, "the API server is reachable again after 32s");
 }
 
-static void every_kind_and_reason_has_words(void **unused)
+static void every_kind_and_reason_has_words(void **)
 {
     char text[MESSAGE_MAX];
 
-    (void)unused;
     for (int kind = LOG_EVENT_NONE + 1; kind < LOG_EVENT_KINDS; kind++) {
         log_event_message(&(struct log_event){ .kind = kind }, NULL, NULL, text);
         assert_true(strlen(log_event_name(kind)) > 0 && strlen(text) > 0);
@@ -59,9 +57,8 @@ static void every_kind_and_reason_has_words(void **unused)
     assert_string_equal(log_event_reason_name(-1), "");
 }
 
-static void signals_have_names(void **unused)
+static void signals_have_names(void **)
 {
-    (void)unused;
     assert_int_equal(signal_number("TERM"), SIGTERM);
     assert_int_equal(signal_number("SIGWINCH"), SIGWINCH);
     assert_int_equal(signal_number("10"), 10);
@@ -83,11 +80,10 @@ static enum outage_word at(struct outage *o, int64_t second, char request)
     return word;
 }
 
-static void one_failed_request_is_no_news(void **unused)
+static void one_failed_request_is_no_news(void **)
 {
     struct outage o = { .patience_ns = 2 * S };
 
-    (void)unused;
     assert_int_equal(outage_next(&o), INT64_MAX);
     assert_int_equal(at(&o, 100, '-'), OUTAGE_SAME);
     assert_int_equal(outage_next(&o), 102 * S);
@@ -96,11 +92,10 @@ static void one_failed_request_is_no_news(void **unused)
     assert_int_equal(outage_next(&o), INT64_MAX);
 }
 
-static void an_outage_is_reported_once_and_so_is_its_end(void **unused)
+static void an_outage_is_reported_once_and_so_is_its_end(void **)
 {
     struct outage o = { .patience_ns = 2 * S };
 
-    (void)unused;
     assert_int_equal(at(&o, 100, '-'), OUTAGE_SAME);
     assert_int_equal(at(&o, 102, ' '), OUTAGE_BEGAN);
     for (int second = 103; second < 7000; second++)
@@ -111,12 +106,11 @@ static void an_outage_is_reported_once_and_so_is_its_end(void **unused)
 }
 
 /* Ten seconds without an answer, ten with, for a day: 4,320 outages. */
-static void a_server_that_comes_and_goes_does_not_fill_the_log(void **unused)
+static void a_server_that_comes_and_goes_does_not_fill_the_log(void **)
 {
     struct outage o = { .patience_ns = 2 * S };
     int reported = 0;
 
-    (void)unused;
     for (int second = 1; second <= 86400; second++)
         reported += at(&o, second, second / 10 % 2 ? '-' : '+') != OUTAGE_SAME;
     assert_int_equal(reported, 3); /* began, ended, began: and it is not over yet */
@@ -127,11 +121,10 @@ static void a_server_that_comes_and_goes_does_not_fill_the_log(void **unused)
     assert_in_range(second, 86401, 86401 + OUTAGE_CALM_FIRST_NS / S);
 }
 
-static void outages_far_apart_are_each_a_first_one(void **unused)
+static void outages_far_apart_are_each_a_first_one(void **)
 {
     struct outage o = { .patience_ns = 2 * S };
 
-    (void)unused;
     for (int64_t begin = 1000; begin < 100000; begin += 1000) {
         assert_int_equal(at(&o, begin, '-'), OUTAGE_SAME);
         assert_int_equal(at(&o, begin + 2, '-'), OUTAGE_BEGAN);
@@ -139,12 +132,11 @@ static void outages_far_apart_are_each_a_first_one(void **unused)
     }
 }
 
-static void a_line_that_repeats_becomes_rare(void **unused)
+static void a_line_that_repeats_becomes_rare(void **)
 {
-    struct repeats r = { 0 };
+    struct repeats r = {};
     int said = 0;
 
-    (void)unused;
     for (int64_t second = 1; second <= 86400; second++)
         said += repeats_allow(&r, "g: the API server forbids to get leases", second * S);
     assert_in_range(said, 24, 32);
@@ -154,12 +146,11 @@ static void a_line_that_repeats_becomes_rare(void **unused)
     assert_true(repeats_allow(&r, "g: something else", 100061 * S));
 }
 
-static void more_lines_than_are_remembered(void **unused)
+static void more_lines_than_are_remembered(void **)
 {
-    struct repeats r = { 0 };
+    struct repeats r = {};
     char line[] = "a";
 
-    (void)unused;
     for (int i = 0; i <= REPEATS_LINES; i++, line[0]++)
         assert_true(repeats_allow(&r, line, (i + 1) * S));
     assert_false(repeats_allow(&r, "b", 30 * S));

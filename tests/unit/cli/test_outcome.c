@@ -52,9 +52,8 @@ static void expect(const char *pod_text, const char *events_text, int64_t waited
     json_decref(events);
 }
 
-static void only_a_lasting_obstacle_stops_the_pod(void **unused)
+static void only_a_lasting_obstacle_stops_the_pod(void **)
 {
-    (void)unused;
     expect(WAITING("PodInitializing", ""), "[]", 0, OUTCOME_WAITS, "the Pod");
     expect(WAITING("ErrImagePull", "denied"), "[]", 0, OUTCOME_STOPPED, "app cannot start (ErrImagePull): denied");
     expect(WAITING("ErrImagePull", "pull QPS exceeded"), "[]", 0, OUTCOME_WAITS, "the Pod");
@@ -78,9 +77,8 @@ static bool advises_folders(const char *pod_text)
     return strstr(o.advice, "needs leasehold in /, /usr/local/bin, /usr/bin or /bin") != NULL;
 }
 
-static void an_image_without_the_program_is_named(void **unused)
+static void an_image_without_the_program_is_named(void **)
 {
-    (void)unused;
     assert_true(advises_folders(INSTALLER("leasehold", NOT_STARTED("exec: \\'leasehold\\': executable file not found in $PATH"))));
     assert_true(advises_folders(INSTALLER("leasehold", NOT_STARTED("error finding executable in PATH"))));
     assert_true(advises_folders(INSTALLER("leasehold", NOT_CREATED("CreateContainerError", "executable file `leasehold` not found"))));
@@ -90,9 +88,8 @@ static void an_image_without_the_program_is_named(void **unused)
     assert_false(advises_folders(INSTALLER("proxy-init", NOT_STARTED("executable file not found in $PATH"))));
 }
 
-static void a_pull_may_take_five_minutes(void **unused)
+static void a_pull_may_take_five_minutes(void **)
 {
-    (void)unused;
     expect("{}", "[" PULLING ", {'reason': 'MissingClusterDNS'}]", 5 * 60 + 30, OUTCOME_WAITS, "Pulling image a");
     expect("{}", "[" PULLING ", {'reason': 'Pulled'}]", OUTCOME_LIMIT_S - 1, OUTCOME_WAITS, "the Pod");
     expect("{}", "[" PULLING "]", OUTCOME_LIMIT_S, OUTCOME_STOPPED, "6 minutes for the node: Pulling image a");
@@ -100,9 +97,8 @@ static void a_pull_may_take_five_minutes(void **unused)
     expect(STATE("{'running': {}}"), "[]", OUTCOME_LIMIT_S, OUTCOME_STOPPED, "6 minutes");
 }
 
-static void an_autoscaler_may_add_a_node(void **unused)
+static void an_autoscaler_may_add_a_node(void **)
 {
-    (void)unused;
     expect(UNSCHEDULABLE, "[]", OUTCOME_AUTOSCALER_S - 1, OUTCOME_WAITS, "Insufficient cpu");
     expect(UNSCHEDULABLE, "[]", OUTCOME_AUTOSCALER_S, OUTCOME_STOPPED, "Insufficient cpu");
     expect(UNSCHEDULABLE, "[{'reason': 'NotTriggerScaleUp'}]", 1, OUTCOME_STOPPED, "Insufficient cpu");
@@ -110,9 +106,8 @@ static void an_autoscaler_may_add_a_node(void **unused)
     expect(UNSCHEDULABLE, "[{'reason': 'Nominated'}]", 200, OUTCOME_WAITS, "Insufficient cpu");
 }
 
-static void other_containers_do_not_count(void **unused)
+static void other_containers_do_not_count(void **)
 {
-    (void)unused;
     expect("{'status': {'phase': 'Running', 'containerStatuses': [{'name': 'proxy', 'state': {'running': {}}},"
            " {'name': 'app', 'state': {'terminated': {'containerID': 'a', 'exitCode': 137, 'reason': 'OOMKilled'}}}]}}",
            "[]", 0, OUTCOME_STOPPED, "app has ended with status 137 (OOMKilled)");
@@ -126,9 +121,8 @@ static bool is_over(const char *text, int64_t age_s)
     return result;
 }
 
-static void another_check_is_over_at_its_end_or_limit(void **unused)
+static void another_check_is_over_at_its_end_or_limit(void **)
 {
-    (void)unused;
     const char *pending = "[{'kind': 'Pod', " CREATED ", 'spec': {'activeDeadlineSeconds': 600}}]",
                *role = "[{'kind': 'Role', " CREATED "}]";
     assert_false(is_over(pending, 600));
@@ -157,9 +151,8 @@ static void expect_finding(size_t at, enum doctor_grade grade, const char *what,
     assert_string_equal(report.list[at].advice, advice);
 }
 
-static void a_log_counts_only_with_its_verdict(void **unused)
+static void a_log_counts_only_with_its_verdict(void **)
 {
-    (void)unused;
     assert_false(read_log("ok    server: answers\nwarn  latency: slow\n", false));
     assert_int_equal(report.count, 0);
 
@@ -171,9 +164,8 @@ static void a_log_counts_only_with_its_verdict(void **unused)
     assert_true(doctor_failed(&report));
 }
 
-static void a_log_may_be_json(void **unused)
+static void a_log_may_be_json(void **)
 {
-    (void)unused;
     assert_true(read_log("{\"event\":\"check\",\"what\":\"lock\",\"result\":\"warn\",\"finding\":\"a\",\"advice\":\"b\"}\n"
                          "{\"event\":\"check\",\"what\":\"preflight\",\"result\":\"ok\",\"finding\":\"c\",\"advice\":null}\n",
                          false));
@@ -181,9 +173,8 @@ static void a_log_may_be_json(void **unused)
     expect_finding(0, DOCTOR_WARN, "lock", "a", "b");
 }
 
-static void warnings_of_the_node_need_verbose(void **unused)
+static void warnings_of_the_node_need_verbose(void **)
 {
-    (void)unused;
     const char *log = "warn  memory: a\nwarn  priority: b\nwarn  freezer: c\nwarn  latency: d\nfail  platform: e\n" PASSED;
     assert_true(read_log(log, false));
     assert_int_equal(report.count, 2);
@@ -193,9 +184,8 @@ static void warnings_of_the_node_need_verbose(void **unused)
     assert_int_equal(report.count, 5);
 }
 
-static void the_last_line_of_the_log_is_shown(void **unused)
+static void the_last_line_of_the_log_is_shown(void **)
 {
-    (void)unused;
     struct outcome o = { .state = OUTCOME_STOPPED, .text = "ended", .advice = "mend it" };
     report.count = 0;
     outcome_explain(&o, "first\nlast\n", &report);

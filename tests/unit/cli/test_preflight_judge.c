@@ -103,9 +103,8 @@ static void check(struct example e)
     json_decref(f.unchecked);
 }
 
-static void a_limit_range_judges_the_offline_output(void **state)
+static void a_limit_range_judges_the_offline_output(void **)
 {
-    (void)state;
     static const char sized[] = "resources: {limits: {memory: 32Mi}}", unlimited[] = "resources: {requests: {cpu: 50m}}";
     CHECK(.container = sized, .objects = RANGE("'max': {'memory': '64Mi'}"));
     CHECK(.container = sized, .objects = RANGE("'max': {'memory': '48Mi'}"),
@@ -116,9 +115,8 @@ static void a_limit_range_judges_the_offline_output(void **state)
     CHECK(.objects = RANGE("'min': {'cpu': '200m'}, 'default': {'cpu': '1'}")); /* the server gives the helpers this default */
 }
 
-static void only_what_the_pods_lose_of_default_counts(void **state)
+static void only_what_the_pods_lose_of_default_counts(void **)
 {
-    (void)state;
     static const char with_secret[] = DEFAULT("", ", 'imagePullSecrets': [{'name': 's'}]");
     CHECK(.accounts = with_secret, .finds = "warn account");
     CHECK(.accounts = with_secret, .pod = "imagePullSecrets: [{name: own}]");
@@ -130,18 +128,16 @@ static void only_what_the_pods_lose_of_default_counts(void **state)
     CHECK(.accounts = BINDING("'kind': 'User', 'name': 'default'"));
 }
 
-static void a_proxy_or_gate_is_named_once(void **state)
+static void a_proxy_or_gate_is_named_once(void **)
 {
-    (void)state;
     static const char gated[] = POD("app", "'readinessGates': [{'conditionType': 'g'}]");
     CHECK(.objects = POD("app", "'initContainers': [{'name': 'linkerd-proxy'}]") "," POD("app", ""), .finds = "warn mesh");
     CHECK(.objects = gated, .finds = "warn gate");
     CHECK(.objects = gated, .pod = "readinessGates: [{conditionType: g}]", .finds = "warn conversion: a standby may never pass");
 }
 
-static void spellings_of_leader_elect(void **state)
+static void spellings_of_leader_elect(void **)
 {
-    (void)state;
     CHECK(.container = "args: [-leader-elect]", .finds = "warn election");
     CHECK(.container = "args: [--leader-elect=true]", .finds = "warn election");
     CHECK(.container = "args: [--enable-leader-election]", .finds = "warn election");
@@ -150,24 +146,21 @@ static void spellings_of_leader_elect(void **state)
     CHECK(.container = "args: [--no-leader-elect, --disable-leader-election]");
 }
 
-static void the_releaser_needs_1_29(void **state)
+static void the_releaser_needs_1_29(void **)
 {
-    (void)state;
     CHECK(.version = "v1.29.0+k3s1");
     CHECK(.version = "v1.28.15-gke.1", .finds = "fail version");
     CHECK(.version = "v1.9.0", .finds = "fail version");
     CHECK(.version = "", .finds = "warn unchecked: the server does not show its version");
 }
 
-static void unchecked_kinds_share_a_finding(void **state)
+static void unchecked_kinds_share_a_finding(void **)
 {
-    (void)state;
     CHECK(.unchecked = "'Service', 'Rollout'", .finds = "warn unchecked: you may not list these kinds: Service, Rollout;");
 }
 
-static void the_check_does_not_recommend_itself(void **state)
+static void the_check_does_not_recommend_itself(void **)
 {
-    (void)state;
     CHECK(.pod = "runtimeClassName: gvisor");
 }
 

@@ -16,9 +16,8 @@ static struct arguments a;
 static struct run_config c;
 static char message[FLAGS_MESSAGE_MAX];
 
-static int forget(void **state)
+static int forget(void **)
 {
-    (void)state;
     run_config_free(&c);
     flags_free(&a);
     return 0;
@@ -41,9 +40,8 @@ static int read_words(const char *words)
     return run_config_read(&a, &c, message);
 }
 
-static void a_longer_renew_deadline_keeps_the_time_to_stop(void **state)
+static void a_longer_renew_deadline_keeps_the_time_to_stop(void **)
 {
-    (void)state;
     static const struct {
         const char *words;
         int64_t lease_s, to_stop_s;
@@ -67,9 +65,8 @@ static void a_longer_renew_deadline_keeps_the_time_to_stop(void **state)
     }
 }
 
-static void one_group_has_the_defaults(void **state)
+static void one_group_has_the_defaults(void **)
 {
-    (void)state;
     assert_int_equal(read_words("g"), 0);
     assert_int_equal(c.group_count, 1);
     assert_string_equal(c.groups[0], "g");
@@ -84,9 +81,8 @@ static void one_group_has_the_defaults(void **state)
     assert_null(c.events);
 }
 
-static void the_work_is_killed_in_time_for_the_cleanup(void **state)
+static void the_work_is_killed_in_time_for_the_cleanup(void **)
 {
-    (void)state;
     assert_int_equal(read_words("g"), 0);
     int64_t usual_ns = c.election.kill_margin_ns;
     assert_int_equal(read_words("g --cleanup=true --cleanup-timeout=2s"), 0);
@@ -95,9 +91,8 @@ static void the_work_is_killed_in_time_for_the_cleanup(void **state)
 
 #define OUTLIVE(duration) " --outlive-key-file=/unused --outlive=" duration
 
-static void the_default_lease_grows_with_the_time_to_stop(void **state)
+static void the_default_lease_grows_with_the_time_to_stop(void **)
 {
-    (void)state;
     static const struct {
         const char *words;
         int lease_s, signal_ms; /* rounded down to tenths of a second */
@@ -159,9 +154,8 @@ static void the_default_lease_grows_with_the_time_to_stop(void **state)
     }
 }
 
-static void slots_need_the_base_group_unless_it_has_the_same_lock(void **state)
+static void slots_need_the_base_group_unless_it_has_the_same_lock(void **)
 {
-    (void)state;
     assert_int_equal(read_words("g --slots=1000"), 0);
     assert_int_equal(c.group_count, SLOTS_MAX);
     assert_string_equal(c.groups[999], "g-999");
@@ -172,9 +166,8 @@ static void slots_need_the_base_group_unless_it_has_the_same_lock(void **state)
     assert_null(c.base_group);
 }
 
-static void one_of_has_a_limit(void **state)
+static void one_of_has_a_limit(void **)
 {
-    (void)state;
     char words[512] = "--one-of=g0";
     for (int i = 1; i <= ONE_OF_MAX; i++) {
         assert_int_equal(read_words(words), 0);
@@ -185,9 +178,8 @@ static void one_of_has_a_limit(void **state)
     assert_string_equal(message, "--one-of takes at most 64 groups");
 }
 
-static void pausing_shortens_only_the_stop_timeout_of_the_election(void **state)
+static void pausing_shortens_only_the_stop_timeout_of_the_election(void **)
 {
-    (void)state;
     assert_int_equal(read_words("g --on-outage=pause --stop-timeout=3s"), 0);
     assert_int_equal(c.supervisor.stop_timeout_ns, 3 * NS_PER_S);
     assert_int_equal(c.election.stop_timeout_ns, SUPERVISOR_FREEZE_LEAD_NS);
@@ -195,9 +187,8 @@ static void pausing_shortens_only_the_stop_timeout_of_the_election(void **state)
     assert_true(c.options->traits.pauses_work);
 }
 
-static void a_job_has_no_start_time_yet(void **state)
+static void a_job_has_no_start_time_yet(void **)
 {
-    (void)state;
     assert_int_equal(read_words("g --once-every=2s --rerun --skipped-status=255 --cleanup=true"), 0);
     assert_int_equal(c.once_every.interval_us * NS_PER_US, 2 * NS_PER_S);
     assert_int_equal(c.once_every.own.start_us, 0);
@@ -207,9 +198,8 @@ static void a_job_has_no_start_time_yet(void **state)
     assert_true(c.supervisor.cleans_as_leader);
 }
 
-static void the_arguments_do_not_change(void **state)
+static void the_arguments_do_not_change(void **)
 {
-    (void)state;
     assert_int_equal(read_words("--one-of=a,b --on-outage=pause"), 0);
     assert_string_equal(c.groups[1], "b");
     assert_string_equal(a.values[FLAG_ONE_OF], "a,b");
@@ -218,9 +208,8 @@ static void the_arguments_do_not_change(void **state)
     assert_false(a.options->traits.kills_work);
 }
 
-static void files_and_users_need_not_exist(void **state)
+static void files_and_users_need_not_exist(void **)
 {
-    (void)state;
     assert_int_equal(read_words("g -v --local-lock=/dev/null/a --status-file=/dev/null/b --events=/dev/null/c --run-as=no-such-user"), 0);
     assert_string_equal(c.local_lock, "/dev/null/a");
     assert_string_equal(c.status_file, "/dev/null/b");
@@ -228,18 +217,16 @@ static void files_and_users_need_not_exist(void **state)
     assert_string_equal(c.run_as, "no-such-user");
 }
 
-static void invalid_durations_leave_what_doctor_needs(void **state)
+static void invalid_durations_leave_what_doctor_needs(void **)
 {
-    (void)state;
     assert_int_equal(read_words("g --slots=2 --cleanup=true --cleanup-timeout=20s --stop-signal=x"), LEASEHOLD_ERR_SETTINGS);
     assert_non_null(strstr(message, "; --cleanup-timeout takes another 20s"));
     assert_int_equal(c.group_count, 2);
     assert_int_equal(c.options->traits.cleanup_ns, 20 * NS_PER_S);
 }
 
-static void the_first_error_is_reported(void **state)
+static void the_first_error_is_reported(void **)
 {
-    (void)state;
     static const char *const cases[][2] = {
         { "g h --slots=0", "needs one GROUP, a name of your choice, or --one-of; usage: leasehold run GROUP" },
         { "g --one-of=a", "takes one GROUP or --one-of, but got both" },
@@ -268,9 +255,8 @@ static void the_first_error_is_reported(void **state)
 #define JOB "g --once-every=%ds --rerun --outlive-key-file=key --outlive=%ds"
 
 /* The warning of a job recommends this value. */
-static void the_longest_outlive_within_a_lease_is_not_shortened(void **state)
+static void the_longest_outlive_within_a_lease_is_not_shortened(void **)
 {
-    (void)state;
     for (int interval_s = 70; interval_s < 7000; interval_s += 53) {
         char words[128];
         snprintf(words, sizeof words, JOB, interval_s, 3600);

@@ -19,30 +19,26 @@
 static const char *served;
 static char said[4 * MESSAGE_MAX];
 
-__typeof__(api_open) __wrap_api_open;
-__typeof__(api_request) __wrap_api_request;
+typeof(api_open) __wrap_api_open;
+typeof(api_request) __wrap_api_request;
 void __wrap_cli_log(const char *command, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-int __wrap_api_open(const struct arguments *a, struct patience *p, struct api **ret, char message[MESSAGE_MAX])
+int __wrap_api_open(const struct arguments *, struct patience *, struct api **ret, char message[MESSAGE_MAX])
 {
-    (void)a, (void)p;
     message[0] = '\0';
     *ret = NULL;
     return 0;
 }
 
-void __wrap_api_request(struct api *api, const char *method, const char *path, const char *content_type, const char *body,
-                        int64_t timeout_ns, struct api_answer *ret)
+void __wrap_api_request(struct api *, const char *, const char *, const char *, const char *, int64_t, struct api_answer *ret)
 {
-    (void)api, (void)method, (void)path, (void)content_type, (void)body, (void)timeout_ns;
     *ret = (struct api_answer){ .status = 200, .body = strdup(served), .size = strlen(served) };
 }
 
-void __wrap_cli_log(const char *command, const char *format, ...)
+void __wrap_cli_log(const char *, const char *format, ...)
 {
     va_list arguments;
     size_t length = strlen(said);
-    (void)command;
     va_start(arguments, format);
     vsnprintf(said + length, sizeof said - length, format, arguments); /* NOLINT(clang-analyzer-valist.Uninitialized) */
     va_end(arguments);
@@ -70,16 +66,14 @@ static const char *hints(const char *pods)
     return said;
 }
 
-static void a_failed_trial_is_not_shown_once_its_pods_terminate(void **state)
+static void a_failed_trial_is_not_shown_once_its_pods_terminate(void **)
 {
-    (void)state;
     assert_non_null(strstr(hints(PODS(POD("app-two-aaaaa", "", 0))), "Pods of revision two are unready"));
     assert_string_equal(hints(PODS(POD("app-two-aaaaa", TERMINATING, 0))), "");
 }
 
-static void the_log_of_a_terminating_pod_is_not_named(void **state)
+static void the_log_of_a_terminating_pod_is_not_named(void **)
 {
-    (void)state;
     const char *pods = PODS(POD("app-two-aaaaa", "", 1) "," POD("app-two-bbbbb", TERMINATING, 1));
     assert_non_null(strstr(hints(pods), "`kubectl logs app-two-aaaaa -c c --previous"));
 }

@@ -138,9 +138,8 @@ static void expect(int line, const char *wanted, struct example e)
 #define FIRST "first Recreate 1"
 #define SECOND "second RollingUpdate 3"
 
-static void the_second_step_needs_proof(void **state)
+static void the_second_step_needs_proof(void **)
 {
-    (void)state;
     static const char first[] = DEPLOYMENT(RECREATE, LOCKED);
     EXPECT(FIRST, .replicas = 3);
     EXPECT(FIRST, .replicas = 3, .workload = DEPLOYMENT("", PLAIN), .pods = POD(PLAIN));
@@ -159,9 +158,8 @@ static void the_second_step_needs_proof(void **state)
            .pods = POD("containers: [{" IN_APPLICATION ", command: [vault-env], args: [/.leasehold/bin/leasehold, run, app, --, work]}]"));
 }
 
-static void a_stateful_set_has_one_pod_until_the_proof(void **state)
+static void a_stateful_set_has_one_pod_until_the_proof(void **)
 {
-    (void)state;
     static const char input[] = SET("replicas: 1, ", PLAIN), larger[] = SET("replicas: 3, ", PLAIN);
     EXPECT("first 1", .input = input, .replicas = 3, .workload = SET("", PLAIN), .pods = POD(PLAIN));
     EXPECT("first 1", .input = input, .replicas = 3, .workload = SET("", LOCKED), .pods = POD(PLAIN));
@@ -169,9 +167,8 @@ static void a_stateful_set_has_one_pod_until_the_proof(void **state)
     EXPECT("second 3", .input = input, .replicas = 3, .workload = SET("", LOCKED), .pods = POD(LOCKED));
 }
 
-static void without_replicas_a_converted_workload_stays_as_it_is(void **state)
+static void without_replicas_a_converted_workload_stays_as_it_is(void **)
 {
-    (void)state;
     static const char two[] = DEPLOYMENT("replicas: 2, ", PLAIN), omits[] = DEPLOYMENT("", PLAIN);
     EXPECT("second RollingUpdate 5", .workload = DEPLOYMENT("replicas: 5, ", LOCKED));
     EXPECT("second RollingUpdate 5", .input = omits, .workload = DEPLOYMENT("replicas: 5, ", LOCKED));
@@ -186,9 +183,8 @@ static void without_replicas_a_converted_workload_stays_as_it_is(void **state)
     EXPECT("second RollingUpdate 1", .replicas = 1, .workload = DEPLOYMENT("replicas: 3, ", LOCKED));
 }
 
-static void at_0_the_input_decides(void **state)
+static void at_0_the_input_decides(void **)
 {
-    (void)state;
     static const char off[] = DEPLOYMENT("replicas: 0, ", LOCKED), two[] = DEPLOYMENT("replicas: 2, ", PLAIN);
     EXPECT("second RollingUpdate 2", .input = two, .workload = off);
     EXPECT("first Recreate 2", .input = two, .workload = DEPLOYMENT(RECREATE "replicas: 0, ", LOCKED));
@@ -200,9 +196,8 @@ static void at_0_the_input_decides(void **state)
 
 #define OUTLIVE .option = "--outlive", .value = "1h", .has_key_file = true
 
-static void with_replicas_and_a_key_file_outlive_waits_for_the_second_step(void **state)
+static void with_replicas_and_a_key_file_outlive_waits_for_the_second_step(void **)
 {
-    (void)state;
     EXPECT(FIRST, OUTLIVE, .replicas = 3, .workload = DEPLOYMENT("", PLAIN));
     EXPECT(SECOND " outlive", OUTLIVE, .replicas = 3, .workload = DEPLOYMENT(RECREATE, LOCKED));
     EXPECT(FIRST " outlive", OUTLIVE, .workload = DEPLOYMENT("", PLAIN));
@@ -211,9 +206,8 @@ static void with_replicas_and_a_key_file_outlive_waits_for_the_second_step(void 
 
 #define RUNNING(words) .workload = DEPLOYMENT("replicas: 3, ", RUNS(words)), .pods = POD(RUNS(words))
 
-static void the_lock_counts_and_not_its_options(void **state)
+static void the_lock_counts_and_not_its_options(void **)
 {
-    (void)state;
     EXPECT(SECOND, RUNNING("app, --lock-name=app, --lock=lease"));
     EXPECT(SECOND, RUNNING("app, --slots=2, --outlive=1h"));
     EXPECT(SECOND, RUNNING("app"), .option = "--slots", .value = "2");
@@ -246,9 +240,8 @@ static void the_lock_counts_and_not_its_options(void **state)
 #define IN_CLUSTER(env, options) .workload = DEPLOYMENT("replicas: 3, ", LOCKED_WITH(env, options)), .pods = POD(LOCKED_WITH(env, options))
 #define CHANGES(old, new) "unsafe: the setting in-application of app would change from '" old "' to '" new "'"
 
-static void in_application_must_not_change(void **state)
+static void in_application_must_not_change(void **)
 {
-    (void)state;
     EXPECT(
         CHANGES("no", "yes") ", which can move its lock, so two workers could run: keep 'no', for example with LEASEHOLD_IN_APPLICATION in "
                              "the container's env; to change it, first run `kubectl --context=c --namespace=shop delete deployment/app "
@@ -273,9 +266,8 @@ static void in_application_must_not_change(void **state)
     EXPECT(CHANGES("no", "yes"), .input = SET("", PLAIN), .workload = SET("", LOCKED_WITH("", "")));
 }
 
-static void in_application_may_stay_in_other_words(void **state)
+static void in_application_may_stay_in_other_words(void **)
 {
-    (void)state;
     EXPECT(SECOND, IN_CLUSTER(IS("TRUE"), ""));
     EXPECT(SECOND, IN_CLUSTER(IS("yes"), ""), ORIGINAL(IS("1")));
     EXPECT(SECOND, IN_CLUSTER("", "--in-application, --slots=2, "));
@@ -289,9 +281,8 @@ static void in_application_may_stay_in_other_words(void **state)
     EXPECT(FIRST, .workload = DEPLOYMENT("", PLAIN_WITH(IS("no"))), .pods = POD(PLAIN_WITH(IS("no"))));
 }
 
-static void a_pod_with_another_in_application_lacks_the_lock(void **state)
+static void a_pod_with_another_in_application_lacks_the_lock(void **)
 {
-    (void)state;
     static const char pod[] = POD(LOCKED_WITH("", ""));
     EXPECT(FIRST, .replicas = 3, .workload = DEPLOYMENT(RECREATE, LOCKED), .pods = pod);
     EXPECT("unsafe: app has rolling updates, but its Pod p lacks the lock", .workload = DEPLOYMENT("", LOCKED), .pods = pod);
@@ -301,9 +292,8 @@ static void a_pod_with_another_in_application_lacks_the_lock(void **state)
 #define HELPER "{name: helper, image: helper, " IN_APPLICATION ", command: [/.leasehold/bin/leasehold, run, app, --, help]}"
 #define WRONG_CONTAINER "containers: [" HELPER ", {name: app, image: app, command: [work]}]"
 
-static void the_lock_must_guard_the_same_container(void **state)
+static void the_lock_must_guard_the_same_container(void **)
 {
-    (void)state;
     EXPECT("unsafe: app is converted, but its container app runs without the lock", .replicas = 3,
            .workload = DEPLOYMENT(RECREATE, WRONG_CONTAINER));
     EXPECT(FIRST, .replicas = 3, .workload = DEPLOYMENT(RECREATE, LOCKED), .pods = POD(WRONG_CONTAINER));
@@ -312,9 +302,8 @@ static void the_lock_must_guard_the_same_container(void **state)
 
 #define SCALER "{kind: HorizontalPodAutoscaler, metadata: {name: h}, spec: {scaleTargetRef: {name: app}, minReplicas: 3, maxReplicas: 3}}"
 
-static void without_pods_the_input_may_be_written_for_the_second_step(void **state)
+static void without_pods_the_input_may_be_written_for_the_second_step(void **)
 {
-    (void)state;
     static const char scaled[] = DEPLOYMENT("replicas: 1, ", PLAIN) "\n---\n" SCALER;
     EXPECT("first 1", .input = SET("replicas: 3, ", PLAIN), .replicas = 3, .workload = SET("replicas: 0, ", PLAIN));
     EXPECT(FIRST, .input = scaled, .replicas = 3);
@@ -322,18 +311,16 @@ static void without_pods_the_input_may_be_written_for_the_second_step(void **sta
            .replicas = 3, .workload = DEPLOYMENT("", PLAIN));
 }
 
-static void rolling_updates_never_get_the_first_step(void **state)
+static void rolling_updates_never_get_the_first_step(void **)
 {
-    (void)state;
     static const char refusal[] = "unsafe: app has rolling updates, but its Pod p lacks the lock";
     EXPECT(refusal, .replicas = 3, .workload = DEPLOYMENT("", LOCKED), .pods = POD(PLAIN));
     EXPECT(refusal, .workload = DEPLOYMENT("replicas: 3, ", LOCKED), .pods = POD(LOCKED) "," POD(RUNS("other")));
     EXPECT(refusal, .input = SET("", PLAIN), .workload = SET("replicas: 3, ", LOCKED), .pods = POD(PLAIN));
 }
 
-static void an_input_that_is_a_second_step_needs_proof(void **state)
+static void an_input_that_is_a_second_step_needs_proof(void **)
 {
-    (void)state;
     static const char input[] = DEPLOYMENT("replicas: 3, ", LOCKED);
     EXPECT("unsafe: the input is the output of the second step", .input = input, .workload = DEPLOYMENT("replicas: 3, ", PLAIN));
     EXPECT("unsafe: the input is the output", .input = input, .workload = DEPLOYMENT(RECREATE, LOCKED), .pods = POD(PLAIN));
@@ -343,9 +330,8 @@ static void an_input_that_is_a_second_step_needs_proof(void **state)
 
 #define SELECTING(expression) WORKLOAD("Deployment", "app", "replicas: 1, selector: {matchExpressions: [{" expression "}]}", PLAIN, "")
 
-static void a_missing_workload_may_have_left_pods(void **state)
+static void a_missing_workload_may_have_left_pods(void **)
 {
-    (void)state;
     static const char refusal[] = "unsafe: namespace shop has no Deployment app, but Pod p matches its selector";
     static const char orphan[] = POD_OF("", PLAIN, "Running"), of_other[] = POD_OF("{kind: ReplicaSet, name: other-h}", PLAIN, "Running");
     EXPECT(refusal, .pods = orphan);
@@ -369,9 +355,8 @@ static void a_missing_workload_may_have_left_pods(void **state)
     EXPECT(FIRST, .pods = orphan, .input = SELECTING("key: app, operator: DoesNotExist"));
 }
 
-static void the_first_step_must_replace_the_pod(void **state)
+static void the_first_step_must_replace_the_pod(void **)
 {
-    (void)state;
     static const char set[] = SET("", PLAIN), keeps[] = "unsafe: the updateStrategy of app has OnDelete or a partition";
     EXPECT("unsafe: app is paused", .workload = DEPLOYMENT("paused: true, ", PLAIN));
     EXPECT("unsafe: app is paused", .workload = DEPLOYMENT("paused: true, replicas: 0, ", PLAIN));
@@ -388,9 +373,8 @@ static void the_first_step_must_replace_the_pod(void **state)
     EXPECT(SECOND, .workload = DEPLOYMENT("paused: true, replicas: 3, ", LOCKED), .pods = POD(LOCKED));
 }
 
-static void the_first_step_must_start_no_unconverted_pod(void **state)
+static void the_first_step_must_start_no_unconverted_pod(void **)
 {
-    (void)state;
     static const char two[] = DEPLOYMENT("replicas: 2, ", PLAIN), raises[] = "unsafe: the input raises the replicas of app to 2";
     EXPECT(raises, .input = two, .workload = DEPLOYMENT("", PLAIN));
     EXPECT(raises, .input = two, .workload = DEPLOYMENT("replicas: 0, ", PLAIN), .pods = POD(PLAIN));
@@ -401,9 +385,8 @@ static void the_first_step_must_start_no_unconverted_pod(void **state)
     EXPECT(FIRST, .input = two, .replicas = 3, .workload = DEPLOYMENT(RECREATE, LOCKED), .pods = POD(PLAIN));
 }
 
-static void nothing_is_guessed(void **state)
+static void nothing_is_guessed(void **)
 {
-    (void)state;
     EXPECT("unproven: namespace shop has no Deployment app: give", .lacks_namespace = true);
     EXPECT("unproven: you may not list the Pods", .hides_pods = true, .workload = DEPLOYMENT("", LOCKED));
     EXPECT(FIRST, .lacks_namespace = true, .workload = DEPLOYMENT("", PLAIN));
@@ -420,9 +403,8 @@ static void nothing_is_guessed(void **state)
 #define FIRST_MARKED FIRST " marked"
 #define SECOND_MARKED "second Recreate 3 marked"
 
-static void recreate_needs_the_first_step(void **state)
+static void recreate_needs_the_first_step(void **)
 {
-    (void)state;
     static const char second[] = MARKED(THREE, LOCKED);
     EXPECT(FIRST_MARKED, YES, .replicas = 3);
     EXPECT(FIRST_MARKED, YES, .replicas = 3, .workload = DEPLOYMENT("", PLAIN), .pods = POD(PLAIN));
@@ -442,9 +424,8 @@ static void recreate_needs_the_first_step(void **state)
     EXPECT("unproven: you may not list the Pods", YES, .hides_pods = true, .workload = AWAITS_PODS(THREE, LOCKED));
 }
 
-static void recreate_stays_until_it_is_switched_off(void **state)
+static void recreate_stays_until_it_is_switched_off(void **)
 {
-    (void)state;
     static const char running[] = MARKED(THREE, LOCKED);
     EXPECT(SECOND_MARKED, .replicas = 3, .workload = running);
     EXPECT(SECOND_MARKED, .workload = running);
@@ -459,18 +440,16 @@ static void recreate_stays_until_it_is_switched_off(void **state)
     EXPECT(FIRST, NO, .workload = MARKED("", LOCKED));
 }
 
-static void the_annotation_counts_only_with_recreate(void **state)
+static void the_annotation_counts_only_with_recreate(void **)
 {
-    (void)state;
     static const char undone[] = MARKED_IN(ROLLED_OUT, THREE, LOCKED);
     EXPECT(SECOND, .replicas = 3, .workload = undone);
     EXPECT(SECOND, .replicas = 3, .workload = undone, .input = undone);
     EXPECT(SECOND, .replicas = 3, .workload = DEPLOYMENT(RECREATE THREE, LOCKED));
 }
 
-static void a_quick_second_release_is_no_first_step(void **state)
+static void a_quick_second_release_is_no_first_step(void **)
 {
-    (void)state;
     static const char ends_pods[] = AWAITS_PODS(THREE, RUNS("app, --outlive=1h, --outlive-key-file=/key"));
     static const char is_unseen[] = MARKED_IN("observedGeneration: 1, updatedReplicas: 3", RECREATE THREE, LOCKED);
     EXPECT("second Recreate 3 outlive marked", YES, OUTLIVE, .replicas = 3, .workload = ends_pods);
@@ -490,9 +469,8 @@ static void a_quick_second_release_is_no_first_step(void **state)
 
 #define STUCK(spec) WORKLOAD("Deployment", "app", spec BY_LABEL, LOCKED, "observedGeneration: 2, replicas: 6, updatedReplicas: 3")
 
-static void a_switch_to_recreate_freezes_no_rollout(void **state)
+static void a_switch_to_recreate_freezes_no_rollout(void **)
 {
-    (void)state;
     EXPECT("unsafe: app is in a rollout, which --recreate would freeze together with another number of replicas: give --replicas 3 in", YES,
            .replicas = 2, .workload = STUCK(THREE));
     EXPECT("unsafe: app is in a rollout", YES, .replicas = 4, .workload = STUCK(THREE));
@@ -519,9 +497,8 @@ static void a_switch_to_recreate_freezes_no_rollout(void **state)
     "Pod q has outlasted its grace period, and a rollout with Recreate would wait for it without a worker: wait until it is gone; if its " \
     "node is lost, "
 
-static void a_release_ends_no_worker_beside_a_leftover(void **state)
+static void a_release_ends_no_worker_beside_a_leftover(void **)
 {
-    (void)state;
     static const char running[] = MARKED(THREE, LOCKED);
     EXPECT("unsafe: " HAS_ENDED, .workload = running, .pods = POD(LOCKED) "," ENDED);
     EXPECT("unsafe: " HAS_ENDED, .workload = running, .pods = CONTAINER("app", "running") "," ENDED);
@@ -539,18 +516,16 @@ static void a_release_ends_no_worker_beside_a_leftover(void **state)
     EXPECT(SECOND, .replicas = 3, .workload = DEPLOYMENT(RECREATE, LOCKED), .pods = POD(LOCKED) "," ENDED);
 }
 
-static void a_leftover_delays_only_an_update_that_replaces_pods(void **state)
+static void a_leftover_delays_only_an_update_that_replaces_pods(void **)
 {
-    (void)state;
     static const char running[] = MARKED(THREE, LOCKED);
     EXPECT(SECOND_MARKED, .workload = running, .pods = POD(LOCKED) "," ENDED, .keeps_template = true);
     EXPECT(SECOND_MARKED, YES, .workload = DEPLOYMENT(THREE, LOCKED), .pods = POD(LOCKED) "," ENDED, .keeps_template = true);
     EXPECT("unsafe: " HAS_ENDED, YES, .workload = STUCK(THREE), .pods = POD(LOCKED) "," ENDED, .keeps_template = true);
 }
 
-static void the_strategy_of_the_input_decides(void **state)
+static void the_strategy_of_the_input_decides(void **)
 {
-    (void)state;
     static const char input[] = DEPLOYMENT(RECREATE "replicas: 1, ", PLAIN);
     static const char by_input[] =
         WORKLOAD("Deployment", "app, annotations: {leasehold.dev/recreate: input}", RECREATE THREE BY_LABEL, LOCKED, ROLLED_OUT);
@@ -562,9 +537,8 @@ static void the_strategy_of_the_input_decides(void **state)
     EXPECT(SECOND, NO, .input = input, .workload = by_input);
 }
 
-static void the_input_ends_no_old_pods_of_a_rollout(void **state)
+static void the_input_ends_no_old_pods_of_a_rollout(void **)
 {
-    (void)state;
     static const char input[] = DEPLOYMENT(RECREATE "replicas: 1, ", PLAIN);
     EXPECT("unsafe: app is in a rolling update, and the input's strategy", .input = input, .replicas = 3, .workload = STUCK(THREE));
     EXPECT("unsafe: app is in a rolling update", .input = input, .workload = STUCK(THREE));
@@ -573,9 +547,8 @@ static void the_input_ends_no_old_pods_of_a_rollout(void **state)
     EXPECT(SECOND_MARKED, .input = input, .workload = STUCK(RECREATE THREE));
 }
 
-static void without_a_worker_the_way_back_is_open(void **state)
+static void without_a_worker_the_way_back_is_open(void **)
 {
-    (void)state;
     static const char running[] = MARKED(THREE, LOCKED), warned[] = SECOND_MARKED ", warning: " HAS_ENDED;
     EXPECT(SECOND_MARKED ", warning: " IS_OVERDUE "run", .workload = AWAITS_PODS(THREE, LOCKED), .pods = OVERDUE(LOCKED));
     EXPECT(warned, .workload = running, .pods = ENDED);

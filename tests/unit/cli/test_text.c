@@ -21,18 +21,16 @@ static void shows(const char *text, const char *expected)
     free(got);
 }
 
-static void what_can_be_read_stays(void **state)
+static void what_can_be_read_stays(void **)
 {
-    (void)state;
     shows("", "");
     shows("pod-7.example_a1b2", "pod-7.example_a1b2");
     shows("é 日本 😀", "é 日本 😀");
     shows("\xc2\xa0", "\xc2\xa0"); /* the first behind the second set of control characters */
 }
 
-static void what_steers_a_terminal_is_spelled_out(void **state)
+static void what_steers_a_terminal_is_spelled_out(void **)
 {
-    (void)state;
     shows("\x1b[31mred\x07", "\\x1b[31mred\\x07");
     shows("two\nlines\r\t", "two\\x0alines\\x0d\\x09");
     shows("\x7f", "\\x7f");
@@ -46,9 +44,8 @@ static void what_steers_a_terminal_is_spelled_out(void **state)
     shows("\xe2\x80\xa8", "\\xe2\\x80\\xa8");
 }
 
-static void bytes_that_are_no_characters_are_spelled_out(void **state)
+static void bytes_that_are_no_characters_are_spelled_out(void **)
 {
-    (void)state;
     shows("a\xff", "a\\xff");
     shows("\x80", "\\x80");
     shows("\xc3", "\\xc3");          /* cut */
@@ -60,9 +57,8 @@ static void bytes_that_are_no_characters_are_spelled_out(void **state)
     shows("\xf8\x88\x80\x80", "\\xf8\\x88\\x80\\x80");
 }
 
-static void width_is_what_is_shown(void **state)
+static void width_is_what_is_shown(void **)
 {
-    (void)state;
     assert_int_equal(text_width(""), 0);
     assert_int_equal(text_width("abc"), 3);
     assert_int_equal(text_width("é"), 1);
@@ -86,9 +82,8 @@ static void table_is(const char *const *cells, size_t columns, const char *expec
     free(got);
 }
 
-static void columns_are_as_wide_as_their_widest_cell(void **state)
+static void columns_are_as_wide_as_their_widest_cell(void **)
 {
-    (void)state;
     table_is((const char *const[]){ "A", "B", "C", "long", "é", "x", "", "\n", "y", NULL }, 3,
              "A     B     C\n"
              "long  é     x\n"
@@ -97,9 +92,8 @@ static void columns_are_as_wide_as_their_widest_cell(void **state)
     table_is((const char *const[]){ "only", NULL }, 1, "only\n");
 }
 
-static void long_tables_grow(void **state)
+static void long_tables_grow(void **)
 {
-    (void)state;
     struct table t = { .columns = 2 };
     char *got = NULL;
     size_t size = 0;

@@ -84,45 +84,40 @@ static struct trace probes(const char *startup, const char *liveness, const char
     return (struct trace){ .json = { startup, liveness, readiness } };
 }
 
-static void without_probes_a_worker_passes_while_it_runs(void **unused)
+static void without_probes_a_worker_passes_while_it_runs(void **)
 {
-    (void)unused;
     expect(probes(NULL, NULL, NULL),       /**/
            " S P C E C", NULL, NULL, NULL, /**/
            ".RR..RR...");
 }
 
-static void readiness_follows_its_thresholds_and_never_fails_the_worker(void **unused)
+static void readiness_follows_its_thresholds_and_never_fails_the_worker(void **)
 {
-    (void)unused;
     expect(probes(NULL, NULL, EVERY(1) ",\"successThreshold\":2}"), /**/
            "S                 ", NULL, NULL,                        /**/
            "++--+--------+-+++",                                    /**/
            ".RRRRRR.........RR");
 }
 
-static void liveness_fails_the_worker_for_ever(void **unused)
+static void liveness_fails_the_worker_for_ever(void **)
 {
-    (void)unused;
     expect(probes(NULL, EVERY(2) "}", NULL), /**/
            "S             ES ", NULL,        /**/
            "+ - - + - - -    ", NULL,        /**/
            "RRrrrrRRrrrrFFFFF");
 }
 
-static void each_worker_has_its_delay_and_a_standby_is_not_probed(void **unused)
+static void each_worker_has_its_delay_and_a_standby_is_not_probed(void **)
 {
-    (void)unused;
     expect(probes(NULL, NULL, EVERY(1) ",\"initialDelaySeconds\":3}"), /**/
            "  S    E  S    ", NULL, NULL,                              /**/
            "     ++      ++",                                          /**/
            ".....RR......RR");
 }
 
-static void a_trial_needs_a_result_of_the_liveness_probe(void **unused)
+static void a_trial_needs_a_result_of_the_liveness_probe(void **)
 {
     struct trace t = { .json[VITAL_LIVENESS] = EVERY(1) ",\"initialDelaySeconds\":6,\"failureThreshold\":1}", .is_on_trial = true };
-    (void)unused;
     expect(t, "S        ", NULL, "-------- ", NULL, "rrrrrrrFF");
     expect(t, "S        ", NULL, "--+   +++", NULL, "rrRRRRRRR");
     expect(t, "S        ", NULL, "+     -- ", NULL, "RRRRRRrFF");
@@ -134,10 +129,9 @@ static void a_trial_needs_a_result_of_the_liveness_probe(void **unused)
     assert_false(vitals_pass(&v));
 }
 
-static void a_command_waits_a_moment_for_the_other_probe(void **unused)
+static void a_command_waits_a_moment_for_the_other_probe(void **)
 {
     const struct vital_spec specs[VITALS] = { [VITAL_LIVENESS].action = VITAL_EXEC, [VITAL_READINESS].action = VITAL_EXEC };
-    (void)unused;
     for (enum vital_kind first = VITAL_LIVENESS; first <= VITAL_READINESS; first++) {
         enum vital_kind second = first == VITAL_LIVENESS ? VITAL_READINESS : VITAL_LIVENESS;
         struct vitals v = { .specs = specs };
@@ -149,9 +143,8 @@ static void a_command_waits_a_moment_for_the_other_probe(void **unused)
     }
 }
 
-static void the_others_wait_for_the_startup_probe(void **unused)
+static void the_others_wait_for_the_startup_probe(void **)
 {
-    (void)unused;
     expect(probes(TCP "}", EVERY(1) "}", EVERY(1) ",\"initialDelaySeconds\":6}"), /**/
            "S        ",                                                           /**/
            "----+    ",                                                           /**/
@@ -160,9 +153,8 @@ static void the_others_wait_for_the_startup_probe(void **unused)
            "......RRR");
 }
 
-static void extra_attempts_do_not_shorten_the_time_to_start(void **unused)
+static void extra_attempts_do_not_shorten_the_time_to_start(void **)
 {
-    (void)unused;
     int attempts = expect(probes(TCP "}", NULL, NULL),                    /**/
                           "S                               ",             /**/
                           "------------------------------- ", NULL, NULL, /**/
@@ -170,27 +162,24 @@ static void extra_attempts_do_not_shorten_the_time_to_start(void **unused)
     assert_true(attempts < 50);
 }
 
-static void readiness_is_noticed_long_before_the_next_period(void **unused)
+static void readiness_is_noticed_long_before_the_next_period(void **)
 {
-    (void)unused;
     expect(probes(NULL, NULL, TCP "}"),  /**/
            "S             ", NULL, NULL, /**/
            "--+         + ",             /**/
            "..RRRRRRRRRRRR");
 }
 
-static void time_stands_still_in_a_pause(void **unused)
+static void time_stands_still_in_a_pause(void **)
 {
-    (void)unused;
     expect(probes(EVERY(4) ",\"failureThreshold\":1}", NULL, NULL), /**/
            "S P  P  C   ",                                          /**/
            "--      --- ", NULL, NULL,                              /**/
            "..........FF");
 }
 
-static void an_attempt_that_cannot_start_changes_nothing(void **unused)
+static void an_attempt_that_cannot_start_changes_nothing(void **)
 {
-    (void)unused;
     expect(probes(NULL, EVERY(1) "}", EVERY(1) "}"), /**/
            "S       ", NULL,                         /**/
            "????????",                               /**/
@@ -198,11 +187,10 @@ static void an_attempt_that_cannot_start_changes_nothing(void **unused)
            "..RRRRRR");
 }
 
-static void a_late_result_does_not_count_for_the_next_worker(void **unused)
+static void a_late_result_does_not_count_for_the_next_worker(void **)
 {
     struct vital_spec specs[VITALS];
     struct vitals v = { .specs = specs };
-    (void)unused;
     read_all((const char *[]){ NULL, NULL, TCP "}" }, specs);
     vitals_start(&v, 0);
     vitals_begin_attempt(&v, VITAL_READINESS, 0);
@@ -223,10 +211,9 @@ static void expect_limit(struct trace t, int64_t limit_ns)
     free_all(specs);
 }
 
-static void the_limit_of_a_start_follows_from_the_probes(void **unused)
+static void the_limit_of_a_start_follows_from_the_probes(void **)
 {
     const char *largest = EVERY(2147483647) ",\"timeoutSeconds\":2147483647,\"failureThreshold\":2147483647}";
-    (void)unused;
     expect_limit(probes(NULL, NULL, NULL), 0);
     expect_limit(probes(NULL, NULL, EVERY(0) ",\"exec\":null}"), 34 * NS_PER_S);
     expect_limit(probes(TCP "}", TCP "}", NULL), 68 * NS_PER_S);
@@ -244,7 +231,7 @@ static void expect_error(enum vital_kind kind, const char *json, const char *par
         fail_msg("%s: %s", json, message);
 }
 
-static void bad_probes_are_rejected(void **unused)
+static void bad_probes_are_rejected(void **)
 {
     static const char *const cases[][2] = {
         { "", "--liveness-probe: it is not a JSON object" },
@@ -268,7 +255,6 @@ static void bad_probes_are_rejected(void **unused)
         { "{\"exec\":{\"command\":[]}}", "list of strings" },
         { "{\"exec\":{\"command\":[\"sleep\",1]}}", "list of strings" },
     };
-    (void)unused;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
         expect_error(VITAL_LIVENESS, cases[i][0], cases[i][1]);
     expect_error(VITAL_READINESS, TCP ",\"terminationGracePeriodSeconds\":1}", "never stops");

@@ -13,10 +13,9 @@
 
 /* ---- targets ---- */
 
-static void targets(void **state)
+static void targets(void **)
 {
     struct target t;
-    (void)state;
     assert_int_equal(target_parse("/a%2Fb//c/?x=1%202&y&watch=TRUE&e=+#f", &t), 0);
     assert_int_equal(t.segment_count, 2);
     assert_string_equal(t.segments[0], "a/b");
@@ -49,9 +48,8 @@ static bool passes(const char *host, const char *ours)
     return !devserver_check_origin(&request, ours, NULL);
 }
 
-static void hosts(void **state)
+static void hosts(void **)
 {
-    (void)state;
     assert_true(passes("localhost:8080", "127.0.0.1"));
     assert_true(passes("LOCALHOST:8080", "127.0.0.1"));
     assert_true(passes("127.1.2.3:8080", "127.0.0.1"));
@@ -91,9 +89,8 @@ static struct devserver_call *call_of(const char *method, const char *target, co
     return devserver_call_new(&request, NULL);
 }
 
-static void calls(void **state)
+static void calls(void **)
 {
-    (void)state;
     struct devserver_call *c = call_of("PATCH", "/apis/coordination.k8s.io/v1/namespaces/n/leases/x?dryRun=All",
                                        "application/json-patch+json; charset=utf-8", "[]");
     assert_int_equal(c->verb, DEVSERVER_VERB_PATCH);
@@ -175,10 +172,9 @@ static struct devserver_rule *rule_of(const char *text, char error[256])
     return rule;
 }
 
-static void rules_are_read(void **state)
+static void rules_are_read(void **)
 {
     char error[256];
-    (void)state;
     struct devserver_rule *rule = rule_of("{\"action\":\"freeze\",\"ms\":5}", error);
     assert_true(rule->now);
     rule = devserver_rule_free(rule);
@@ -216,11 +212,10 @@ static bool hits(const char *rule_text, const char *method, const char *target, 
     return result;
 }
 
-static void rules_match(void **state)
+static void rules_match(void **)
 {
     const char *lease = "/apis/coordination.k8s.io/v1/namespaces/n/leases/x";
     const char *list = "/apis/coordination.k8s.io/v1/namespaces/n/leases";
-    (void)state;
     assert_true(hits("{\"action\":\"hang\"}", "GET", lease, ""));
     assert_true(hits("{\"action\":\"hang\"}", "GET", "/livez", ""));
     assert_false(hits("{\"action\":\"hang\",\"verb\":\"get\"}", "GET", "/livez", ""));

@@ -43,13 +43,12 @@ static int ask(const struct devserver *d, const char *request_line)
     return (int)strtol(answer + 9, NULL, 10);
 }
 
-static void serves_from_a_thread(void **state)
+static void serves_from_a_thread(void **)
 {
     struct devserver *d = NULL;
     char error[256] = "";
     pthread_t thread;
     void *result = NULL;
-    (void)state;
 
     assert_int_equal(devserver_open(NULL, &d, error, sizeof error), 0);
     assert_memory_equal(devserver_address(d), "127.0.0.1:", 10);
@@ -67,11 +66,10 @@ static void serves_from_a_thread(void **state)
     assert_null(devserver_close(NULL));
 }
 
-static void a_stop_before_the_run_counts(void **state)
+static void a_stop_before_the_run_counts(void **)
 {
     struct devserver *d = NULL;
     char error[256] = "";
-    (void)state;
     assert_int_equal(devserver_open(NULL, &d, error, sizeof error), 0);
     devserver_stop(d);
     assert_int_equal(devserver_run(d), 0);
@@ -80,7 +78,7 @@ static void a_stop_before_the_run_counts(void **state)
     devserver_close(d); /* never run */
 }
 
-static void bad_addresses_are_sentences(void **state)
+static void bad_addresses_are_sentences(void **)
 {
     static const char *const bad[] = {
         "",     ":1",  "127.0.0.1",   "127.0.0.1:", "127.0.0.1:65536", "127.0.0.1:x", "[::1]", "::1]:1", "example.com:80", "1.2.3.4.5:1",
@@ -89,7 +87,6 @@ static void bad_addresses_are_sentences(void **state)
     struct devserver *d = NULL;
     struct devserver *taken = NULL;
     char error[256];
-    (void)state;
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
         error[0] = '\0';
         if (devserver_open(&(struct devserver_options){ .listen = bad[i] }, &d, error, sizeof error) == 0)
@@ -123,12 +120,11 @@ static int hold(const struct devserver *d, const char *request_line)
 }
 
 /* Beyond the limit who rests gives way, and where nobody does a connection is told so and closed; the others serve on. */
-static void connections_are_limited(void **state)
+static void connections_are_limited(void **)
 {
     struct devserver *d = NULL;
     char error[256] = "";
     pthread_t thread;
-    (void)state;
     assert_int_equal(devserver_open(&(struct devserver_options){ .connections_max = 2 }, &d, error, sizeof error), 0);
     assert_int_equal(pthread_create(&thread, NULL, run, d), 0);
     char rest;

@@ -21,7 +21,7 @@ static json_t *parse(const char *text)
     return value;
 }
 
-static void accept_headers(void **state)
+static void accept_headers(void **)
 {
     static const struct {
         const char *accept;
@@ -46,7 +46,6 @@ static void accept_headers(void **state)
         { "text/html,image/png", -1, NULL },
         { ",,,;;;", -1, NULL },
     };
-    (void)state;
     for (size_t i = 0; i < sizeof table / sizeof table[0]; i++) {
         struct devserver_view view = { .kind = DEVSERVER_VIEW_OBJECT };
         bool fine = devserver_view_parse(table[i].accept, &view);
@@ -90,9 +89,8 @@ static void check_cells(enum store_resource resource, const char *object, const 
     json_decref(value);
 }
 
-static void rows_of_each_kind(void **state)
+static void rows_of_each_kind(void **)
 {
-    (void)state;
     check_cells(STORE_LEASES,
                 "{\"metadata\":{\"name\":\"a\",\"creationTimestamp\":\"2025-11-24T15:57:55Z\"},\"spec\":{\"holderIdentity\":\"h\"}}",
                 "a|h|2m5s");
@@ -127,7 +125,7 @@ static void rows_of_each_kind(void **state)
                 "|0/0||0|<unknown>|<none>|<none>|<none>|<none>");
 }
 
-static void ages(void **state)
+static void ages(void **)
 {
     static const struct {
         const char *begun;
@@ -143,7 +141,6 @@ static void ages(void **state)
         { "2022-11-20T16:00:00Z", "3y5d" },  { "2010-11-24T16:00:00Z", "15y" },
         { "gibberish", "<unknown>" },
     };
-    (void)state;
     for (size_t i = 0; i < sizeof table / sizeof table[0]; i++) {
         char object[160], wanted[64];
         snprintf(object, sizeof object, "{\"metadata\":{\"name\":\"a\",\"creationTimestamp\":\"%s\"}}", table[i].begun);
@@ -152,12 +149,11 @@ static void ages(void **state)
     }
 }
 
-static void lists_and_what_rows_include(void **state)
+static void lists_and_what_rows_include(void **)
 {
     struct devserver_view view = { .kind = DEVSERVER_VIEW_TABLE, .version = "v1beta1", .include = DEVSERVER_INCLUDE_OBJECT };
     json_t *list = parse("{\"kind\":\"LeaseList\",\"metadata\":{\"resourceVersion\":\"7\",\"continue\":\"c\"},\"items\":"
                          "[{\"metadata\":{\"name\":\"a\"}},{\"metadata\":{\"name\":\"b\"},\"spec\":{}}]}");
-    (void)state;
 
     json_t *table = devserver_view_apply(&view, STORE_LEASES, list, NOW_US);
     assert_string_equal(json_string_value(json_object_get(table, "apiVersion")), "meta.k8s.io/v1beta1");
@@ -212,11 +208,10 @@ static void check_allowed(struct devserver_rules *rules, const char *attributes,
     json_decref(answer);
 }
 
-static void reviews_of_oneself(void **state)
+static void reviews_of_oneself(void **)
 {
     struct devserver_rules rules = { .count = 0 };
     char error[256];
-    (void)state;
     check_allowed(&rules, "{\"verb\":\"create\",\"group\":\"coordination.k8s.io\",\"resource\":\"leases\",\"namespace\":\"default\"}",
                   true);
     check_allowed(&rules, "{\"verb\":\"fly\",\"resource\":\"elephants\"}", true);

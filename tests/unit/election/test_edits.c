@@ -79,7 +79,7 @@ static void the_release_of_a_term_that_we_have_missed_frees_the_lock(void **stat
 static void a_removed_mark_makes_no_other_elector(void **state)
 {
     STANDBY();
-    held.mark = (struct record_mark){ 0 };
+    held.mark = (struct record_mark){};
     AT (1) { watch_tells(held, 61); }
     AT (2) { watch_tells(empty, 62); asks_nothing(); waits_until(16); }
 }

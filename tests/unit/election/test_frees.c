@@ -57,7 +57,7 @@ static void late_release_of_client_go_over_our_term_does_not_free(void **state)
 static void removed_mark_and_emptied_record_do_not_free(void **state)
 {
     struct record held = stage_marked("a", 15, 0), wiped = stage_emptied(&held, false);
-    wiped.mark = (struct record_mark){ 0 };
+    wiped.mark = (struct record_mark){};
     STANDBY_KNOWS(held, 10);
     AT (1) { watch_tells(wiped, 11); asks_nothing(); wakes_at(16); }
 }

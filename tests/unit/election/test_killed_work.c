@@ -36,10 +36,9 @@ static void work_that_stops_slowly_keeps_its_time(void **state)
 }
 
 /* 3.333 s until the first renewal that fails, 2.222 s until it has failed, and the renew deadline. */
-static void the_renew_deadline_counts_from_the_failure(void **state)
+static void the_renew_deadline_counts_from_the_failure(void **)
 {
     struct election_settings s = election_settings_default();
-    (void)state;
     s.lease_duration_ns = 60 * SECOND;
     election_settings_complete(&s);
     assert_seconds((double)election_settings_term_ns(&s) / 1e9, 10);

@@ -256,16 +256,14 @@ static void search(const struct row *row)
         fail_msg("lease %g s: an outage of %.3f s ended a term, and the settings say %.3f s", row->lease, shortest_s, harmless_s);
 }
 
-static void no_shorter_outage_ends_a_term(void **state)
+static void no_shorter_outage_ends_a_term(void **)
 {
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
         search(&rows[i]);
 }
 
-static void no_quicker_answers_end_a_term(void **state)
+static void no_quicker_answers_end_a_term(void **)
 {
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct election_settings s = settings_of(&rows[i]);
         double slowest_s = (double)election_settings_slowest_answer_ns(&s) / 1e9;
@@ -277,10 +275,9 @@ static void no_quicker_answers_end_a_term(void **state)
     }
 }
 
-static void some_settings_survive_no_outage(void **state)
+static void some_settings_survive_no_outage(void **)
 {
     struct election_settings s = election_settings_default();
-    (void)state;
     s.renew_interval_ns = 9960 * SECOND / 1000;
     election_settings_complete(&s);
     assert_int_equal(election_settings_check(&s, NULL), 0);
@@ -288,12 +285,11 @@ static void some_settings_survive_no_outage(void **state)
 }
 
 /* Seven of ten requests are rejected for half a minute. */
-static void an_overloaded_server_seldom_ends_a_term(void **state)
+static void an_overloaded_server_seldom_ends_a_term(void **)
 {
     enum { LEADERS = 10000 };
     struct election_settings s = election_settings_default();
     int lost = 0;
-    (void)state;
     election_settings_complete(&s);
     for (uint64_t seed = 1; seed <= LEADERS; seed++)
         lost += !keeps_its_term(&s, 10, 40, 0.7, seed);

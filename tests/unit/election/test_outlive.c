@@ -94,11 +94,10 @@ static void a_withdrawal_does_not_count_for_a_backup_with_its_author(void **stat
     AT (3) { begins(); watch_stands(); reads(r, 10); watch_tells(backup, 12); learns(B); waits_until(63); }
 }
 
-static void a_full_set_keeps_the_withdrawals_that_count(void **state)
+static void a_full_set_keeps_the_withdrawals_that_count(void **)
 {
     struct record r = with_heir(0, B);
     struct withdrawals w = { { B } };
-    (void)state;
     for (uint64_t id = 1; id <= WITHDRAWALS_MAX; id++)
         withdrawals_add(&w, &r, id);
     assert_true(withdrawals_cover(&w, &r) && withdrawals_have(&w, 2) && !withdrawals_have(&w, 1));
@@ -261,9 +260,8 @@ static void a_leader_restores_a_long_lease_that_was_shortened(void **state)
     AT (4) { watch_tells(edited, 13); asks_write(ELECTION_RENEW, 13); hears(B, 4); leads_until(13.334); }
 }
 
-static void a_watch_may_be_silent_for_two_thirds_of_the_short_lease(void **state)
+static void a_watch_may_be_silent_for_two_thirds_of_the_short_lease(void **)
 {
-    (void)state;
     struct record with_heirs = with_heir(0, B), mistyped = stage_marked("a", 15, 0), foreign = stage_held("go", 30, 0);
     mistyped.duration_ms = 50000000;
     assert_int_equal(record_silence_ns(&with_heirs), 10 * SECOND);
@@ -272,9 +270,8 @@ static void a_watch_may_be_silent_for_two_thirds_of_the_short_lease(void **state
 }
 
 /* A term counts as too short by the short lease. */
-static void a_release_for_a_dead_leader_keeps_its_priority(void **state)
+static void a_release_for_a_dead_leader_keeps_its_priority(void **)
 {
-    (void)state;
     struct record held = with_heir(0, B), release;
     held.mark.priority = 7;
     release_make(&held, held.acquire_us + 20000000, 1, &release);
@@ -414,9 +411,8 @@ static void work_drains_without_its_lock_only_while_the_watch_stands(void **stat
     }
 }
 
-static void a_dead_holder_may_have_heirs_that_its_record_does_not_name(void **state)
+static void a_dead_holder_may_have_heirs_that_its_record_does_not_name(void **)
 {
-    (void)state;
     struct record r = stage_marked("a", 15, 0);
     assert_false(declared_may_have_heirs(&r, "a"));
     r.mark.heir_lease_ms = 15000;

@@ -22,9 +22,8 @@ static bool is_due(struct record r)
     return release_is_due(&r, ended, sizeof ended / sizeof *ended);
 }
 
-static void record_of_a_process_that_has_ended_is_due(void **state)
+static void record_of_a_process_that_has_ended_is_due(void **)
 {
-    (void)state;
     struct record r = left();
     assert_true(is_due(r));
     r.mark.nonce = UINT64_C(0x1000000000000);
@@ -34,9 +33,8 @@ static void record_of_a_process_that_has_ended_is_due(void **state)
     assert_true(is_due(r));
 }
 
-static void record_of_any_other_process_is_not(void **state)
+static void record_of_any_other_process_is_not(void **)
 {
-    (void)state;
     struct record r = left();
     r.mark.nonce ^= 0x10000; /* its successor, with the same name */
     assert_false(is_due(r));
@@ -48,9 +46,8 @@ static void record_of_any_other_process_is_not(void **state)
 }
 
 /* An elector without marks leaves ours beside its own record. */
-static void record_without_its_own_mark_is_not(void **state)
+static void record_without_its_own_mark_is_not(void **)
 {
-    (void)state;
     struct record r = left();
     r.mark.names_holder = false; /* another holder */
     assert_false(is_due(r));
@@ -61,13 +58,12 @@ static void record_without_its_own_mark_is_not(void **state)
     r.rest = 1; /* a field that we do not write */
     assert_false(is_due(r));
     r = left();
-    r.mark = (struct record_mark){ 0 };
+    r.mark = (struct record_mark){};
     assert_false(is_due(r));
 }
 
-static void record_that_is_not_held_is_not(void **state)
+static void record_that_is_not_held_is_not(void **)
 {
-    (void)state;
     struct record r = left();
     assert_false(is_due(stage_emptied(&r, true)));
     assert_false(is_due(stage_emptied(&r, false)));
@@ -97,9 +93,8 @@ static void release_is_that_of_the_election(void **state)
 }
 
 /* Otherwise the others would let it go first again and again, although its work cannot run there. */
-static void release_after_a_short_term_has_no_priority(void **state)
+static void release_after_a_short_term_has_no_priority(void **)
 {
-    (void)state;
     struct record r, held = left();
     held.mark.priority = 7;
     release_make(&held, held.acquire_us + 14999999, 1, &r);
@@ -111,9 +106,8 @@ static void release_after_a_short_term_has_no_priority(void **state)
     assert_int_equal(r.mark.priority, 7);
 }
 
-static void stamp_grows_whatever_the_clock_says(void **state)
+static void stamp_grows_whatever_the_clock_says(void **)
 {
-    (void)state;
     struct record r, held = left();
     release_make(&held, held.renew_us - 5000000, 1, &r);
     assert_int_equal(r.renew_us, held.renew_us + 1);

@@ -766,11 +766,10 @@ static void standby_without_a_watch_polls_every_retry_period(void **state)
     AT (8) { clock_ticks(); asks_nothing(); }
 }
 
-static void observer_tells_and_never_writes(void **state)
+static void observer_tells_and_never_writes(void **)
 {
     struct stage stage_;
     struct stage *S = &stage_;
-    (void)state;
     stage_open(S, "watcher", ELECTION_ROLE_OBSERVER);
     struct record held = stage_marked("a", 15, 0);
     AT (0) { watch_stands(); begins(); asks_read(); }
@@ -1142,7 +1141,6 @@ static void mark_that_was_shortened_is_no_proof(void **state)
     AT (0) { begins(); watch_stands(); reads(edited, 10); wakes_at(15); }
 }
 
-
 static void record_with_a_longer_duration_than_we_wrote_is_ours(void **state)
 {
     STAGE("a");
@@ -1188,10 +1186,9 @@ static void server_that_asks_for_an_hour_is_asked_again_after_seconds(void **sta
     AT (5.2) { stage_step(S, &refused); wakes_at(8.2); }
 }
 
-static void long_lease_is_no_reason_to_wait_for_a_connection_that_hangs(void **state)
+static void long_lease_is_no_reason_to_wait_for_a_connection_that_hangs(void **)
 {
     struct stage stage_, *S = &stage_;
-    (void)state;
     stage_open(S, "b", ELECTION_ROLE_CANDIDATE);
     struct election_settings settings = election_settings_default();
     settings.lease_duration_ns = 3600 * SECOND;
@@ -1257,9 +1254,8 @@ static double idle_on_a_slow_server(double late)
     return idle;
 }
 
-static void answers_up_to_four_seconds_late_cost_no_term(void **state)
+static void answers_up_to_four_seconds_late_cost_no_term(void **)
 {
-    (void)state;
     for (double late = 0; late <= 4.001; late += 0.25) {
         double idle = idle_on_a_slow_server(late);
         print_message("answers %.2f s late: nobody leads for %.2f s out of 600\n", late, idle);

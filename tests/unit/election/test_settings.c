@@ -10,16 +10,15 @@ static struct election_settings complete(void)
 
 static void expect(const struct election_settings *s, enum election_settings_error error, const char *setting)
 {
-    struct election_settings_problem problem = { 0 };
+    struct election_settings_problem problem = {};
     assert_int_equal(election_settings_check(s, &problem), error == ELECTION_SETTINGS_OK ? 0 : -1);
     assert_int_equal(problem.error, error);
     if (setting)
         assert_string_equal(problem.setting, setting);
 }
 
-static void defaults_are_accepted_and_completed(void **state)
+static void defaults_are_accepted_and_completed(void **)
 {
-    (void)state;
     struct election_settings s = complete();
     expect(&s, ELECTION_SETTINGS_OK, NULL);
     assert_int_equal(s.renew_interval_ns, 10 * SECOND / 3);
@@ -27,9 +26,8 @@ static void defaults_are_accepted_and_completed(void **state)
     assert_int_equal(election_settings_term_ns(&s), 10 * SECOND);
 }
 
-static void camel_defaults_are_accepted(void **state)
+static void camel_defaults_are_accepted(void **)
 {
-    (void)state;
     struct election_settings s = election_settings_default();
     s.lease_duration_ns = 20 * SECOND;
     s.renew_deadline_ns = 15 * SECOND;
@@ -47,9 +45,8 @@ static void camel_defaults_are_accepted(void **state)
         expect(&s, error, setting);                                                                                                        \
     } while (0)
 
-static void every_rule_names_its_setting(void **state)
+static void every_rule_names_its_setting(void **)
 {
-    (void)state;
     REFUSES(s.lease_duration_ns = 0, ELECTION_SETTINGS_NOT_POSITIVE, "lease-duration");
     REFUSES(s.renew_deadline_ns = -1, ELECTION_SETTINGS_NOT_POSITIVE, "renew-deadline");
     REFUSES(s.retry_period_ns = 0, ELECTION_SETTINGS_NOT_POSITIVE, "retry-period");
@@ -68,9 +65,8 @@ static void every_rule_names_its_setting(void **state)
     REFUSES(s.stamp_unit_us = 1000000; s.renew_interval_ns = SECOND / 2, ELECTION_SETTINGS_STAMP_UNIT, "renew-interval");
 }
 
-static void no_time_to_stop_is_told_in_numbers(void **state)
+static void no_time_to_stop_is_told_in_numbers(void **)
 {
-    (void)state;
     struct election_settings s = election_settings_default();
     s.renew_deadline_ns = 14 * SECOND;
     s.stop_timeout_ns = SECOND;
@@ -82,9 +78,8 @@ static void no_time_to_stop_is_told_in_numbers(void **state)
     assert_seconds((double)problem.bound_ns / 1e9, 15 * 0.99 / 1.01 - 0.5 - 1);
 }
 
-static void shortest_lease_works_with_a_short_deadline(void **state)
+static void shortest_lease_works_with_a_short_deadline(void **)
 {
-    (void)state;
     struct election_settings s = election_settings_default();
     s.lease_duration_ns = 2 * SECOND;
     s.renew_deadline_ns = SECOND;

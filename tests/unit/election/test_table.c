@@ -92,9 +92,8 @@ static void feed(struct stage *S, enum election_event_kind kind)
     }
 }
 
-static void every_input_in_every_state(void **state)
+static void every_input_in_every_state(void **)
 {
-    (void)state;
     for (int from = 0; from < ELECTION_STATES; from++) {
         for (int kind = 0; kind < ELECTION_EVENT_KINDS; kind++) {
             struct stage stage_, again_;

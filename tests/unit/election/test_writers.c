@@ -242,24 +242,21 @@ static void everybody_gets_through(bool watched)
     free(c);
 }
 
-static void all_make_progress_with_a_watch(void **state)
+static void all_make_progress_with_a_watch(void **)
 {
-    (void)state;
     everybody_gets_through(true);
 }
 
-static void all_make_progress_without_a_watch(void **state)
+static void all_make_progress_without_a_watch(void **)
 {
-    (void)state;
     everybody_gets_through(false);
 }
 
 /* A server under load: a round trip takes longer than the time between two writes of others. */
-static void nobody_loses_its_lock_to_neighbours(void **state)
+static void nobody_loses_its_lock_to_neighbours(void **)
 {
     struct crowd *c = gather(FEW, 100 * MS, true, false);
     unsigned conflicts = 0;
-    (void)state;
     run_until(c, RUN_S * SECOND);
     for (int i = 0; i < c->writers; i++) {
         assert_int_equal(c->writer[i].terms, 1);
@@ -271,11 +268,10 @@ static void nobody_loses_its_lock_to_neighbours(void **state)
 }
 
 /* Somebody who writes as fast as the server takes it, and knows no pause. */
-static void a_busy_neighbour_costs_no_term(void **state)
+static void a_busy_neighbour_costs_no_term(void **)
 {
     struct crowd *c = gather(1, 60 * MS, true, false);
     struct writer *w = &c->writer[0];
-    (void)state;
     run_until(c, 3 * SECOND);
     while (c->now < 10 * RUN_S * SECOND) {
         c->version++;
@@ -350,24 +346,21 @@ static unsigned conflicts_in_a_handover(int writers, int64_t slowest, int64_t ha
     return each;
 }
 
-static void a_lock_that_many_wait_for_is_raced_for_by_few(void **state)
+static void a_lock_that_many_wait_for_is_raced_for_by_few(void **)
 {
-    (void)state;
     assert_true(conflicts_in_a_handover(FEW, 3 * MS, 100 * MS) <= 2);
     assert_true(conflicts_in_a_handover(WRITERS, 3 * MS, 200 * MS) <= 4);
 }
 
-static void few_race_even_if_the_news_of_the_winner_is_slow(void **state)
+static void few_race_even_if_the_news_of_the_winner_is_slow(void **)
 {
-    (void)state;
     assert_true(conflicts_in_a_handover(WRITERS, 50 * MS, 500 * MS) <= 10);
 }
 
 /* A release, its event and an acquiring write take four ways of at most 3 ms. Only the first handover follows a race that all standbys
  * have lost. */
-static void a_small_group_is_fast_again_after_a_lost_race(void **state)
+static void a_small_group_is_fast_again_after_a_lost_race(void **)
 {
-    (void)state;
     for (int writers = 2; writers <= 3; writers++) {
         struct crowd *c = gather(writers, 3 * MS, true, true);
         run_until(c, 5 * SECOND);

@@ -2,7 +2,6 @@
 #ifndef LEASEHOLD_TESTS_FAILOVER_JUDGE_H
 #define LEASEHOLD_TESTS_FAILOVER_JUDGE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Less is better for each. A gap is the time for which a group that can have a leader has none. */

@@ -91,17 +91,15 @@ static int start(void *link, const struct transport_request *r, const struct tra
     return 0;
 }
 
-static void cancel(void *link, struct transport_call *call)
+static void cancel(void *, struct transport_call *call)
 {
-    (void)link;
     struct flight *f = (struct flight *)call;
     f->handler = NULL;
     f->link->has_open_refused_write |= is_refused(f);
 }
 
-static leasehold_time now(void *link)
+static leasehold_time now(void *)
 {
-    (void)link;
     return world_now(life.world);
 }
 
@@ -195,8 +193,8 @@ static void apply(struct flight *f)
     }
 
     struct target target;
-    struct store_request request = { 0 };
-    struct store_answer answer = { 0 };
+    struct store_request request = {};
+    struct store_answer answer = {};
     BUG_UNLESS(target_parse(f->path, &target) == 0);
     BUG_UNLESS(target_request(&target, &request) == 0);
     if (f->is_stream)
@@ -362,5 +360,5 @@ void network_reset(void)
 {
     while (flights)
         flights = flight_free(flights);
-    network = (struct network){ 0 };
+    network = (struct network){};
 }

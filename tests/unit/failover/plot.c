@@ -226,7 +226,7 @@ static void play_faults(void)
         create_pending_pods();
 
     life_say("the faults end");
-    network.faults = (struct network_faults){ 0 };
+    network.faults = (struct network_faults){};
     judge_note_end_of_faults();
 }
 

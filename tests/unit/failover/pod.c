@@ -49,15 +49,12 @@ static void wake(void *pod)
     ((struct pod *)pod)->is_woken = true;
 }
 
-static void ignore_waiting(void *pod, bool is_waiting)
+static void ignore_waiting(void *, bool)
 {
-    (void)pod;
-    (void)is_waiting;
 }
 
-static uint64_t draw_random(void *pod)
+static uint64_t draw_random(void *)
 {
-    (void)pod;
     return life_random(&life.other_random);
 }
 
@@ -142,7 +139,7 @@ void pod_start(struct pod *p)
 static void close_work(struct work *work)
 {
     leasehold_group_unref(work->group);
-    *work = (struct work){ 0 };
+    *work = (struct work){};
 }
 
 void pod_kill(struct pod *p)
@@ -330,7 +327,7 @@ void pod_create_pending(int number)
     json_t *object =
         json_pack("{s:s, s:s, s:{s:s, s:{s:s}}}", "apiVersion", "v1", "kind", "Pod", "metadata", "name", name, "labels", "app", "x");
     struct store_request request = { .verb = STORE_CREATE, .resource = STORE_PODS, .namespace_ = NAMESPACE, .body = object };
-    struct store_answer answer = { 0 };
+    struct store_answer answer = {};
     store_handle(life.world->store, &request, life.world->wall_ns / 1000, &answer);
     BUG_UNLESS(answer.code == 201);
     store_answer_clear(&answer);

@@ -42,41 +42,36 @@ static struct verdict live(uint64_t seed)
 
 /* If the plot changes, choose seeds that the mutations of tests/sim/mutations/failover.cmake fail. */
 
-static void a_standby_forgets_a_failed_request(void **state)
+static void a_standby_forgets_a_failed_request(void **)
 {
-    (void)state;
     assert_null(live(100332).failure); /* eight Leases */
     assert_null(live(100585).failure); /* a ConfigMap that a neighbour writes */
 }
 
-static void a_refused_lease_blocks_no_other_slot(void **state)
+static void a_refused_lease_blocks_no_other_slot(void **)
 {
-    (void)state;
     assert_null(live(100078).failure);
     assert_null(live(100099).failure); /* its former holder is the spare */
 }
 
-static void pending_pods_do_not_delay_the_spare(void **state)
+static void pending_pods_do_not_delay_the_spare(void **)
 {
-    (void)state;
     assert_null(live(100205).failure);
     assert_null(live(100288).failure); /* a ConfigMap */
 }
 
 /* The leader of one slot dies, and then another slot proves the new revision. */
-static void a_spare_that_begins_to_yield_waits_only_for_the_rest_of_the_lease(void **state)
+static void a_spare_that_begins_to_yield_waits_only_for_the_rest_of_the_lease(void **)
 {
-    (void)state;
     assert_null(live(100617).failure);
 }
 
 /* ---- random lives ---- */
 
-static void random_lives_get_their_leaders_in_time(void **state)
+static void random_lives_get_their_leaders_in_time(void **)
 {
-    (void)state;
     int failed = 0;
-    int64_t sums[MEASURE_COUNT] = { 0 }, largest[MEASURE_COUNT] = { 0 };
+    int64_t sums[MEASURE_COUNT] = {}, largest[MEASURE_COUNT] = {};
     for (uint64_t i = 0; i < lives; i++) {
         struct verdict verdict = live(first_seed + i);
         failed += verdict.failure != NULL;

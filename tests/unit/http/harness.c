@@ -201,9 +201,8 @@ bool server_sleep(struct server *server, int64_t ns)
     return !atomic_load(&server->stopping);
 }
 
-void serve_plainly(struct server *server, int fd, unsigned index)
+void serve_plainly(struct server *server, int fd, unsigned)
 {
-    (void)index;
     while (server_read(server, fd))
         server_answer(fd, 200, "{}");
 }

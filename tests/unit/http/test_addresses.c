@@ -13,7 +13,7 @@
 
 static void look_up(struct addresses *list, const char *words)
 {
-    struct addresses found = { 0 };
+    struct addresses found = {};
     char text[200], *rest = text;
     snprintf(text, sizeof text, "%s", words);
     while (rest)
@@ -31,10 +31,9 @@ static void expect_tries(struct addresses list, const char *expected)
     assert_string_equal(tries, expected);
 }
 
-static void the_family_of_the_last_good_address_comes_first(void **state)
+static void the_family_of_the_last_good_address_comes_first(void **)
 {
-    (void)state;
-    struct addresses list = { 0 };
+    struct addresses list = {};
     look_up(&list, "::1 .1 ::2 .2");
     expect_tries(list, "::1 ::2 .1 .2");
     addresses_keep(&list, ".2");
@@ -43,10 +42,9 @@ static void the_family_of_the_last_good_address_comes_first(void **state)
     expect_tries(list, ".2 .1 ::1 ::2");
 }
 
-static void requests_that_fail_together_skip_no_address(void **state)
+static void requests_that_fail_together_skip_no_address(void **)
 {
-    (void)state;
-    struct addresses list = { 0 };
+    struct addresses list = {};
     addresses_leave(&list, "");
     look_up(&list, ".1 .2 .3");
     addresses_leave(&list, ".1");
@@ -54,10 +52,9 @@ static void requests_that_fail_together_skip_no_address(void **state)
     expect_tries(list, ".2 .3 .1");
 }
 
-static void a_name_server_that_rotates_moves_no_connection(void **state)
+static void a_name_server_that_rotates_moves_no_connection(void **)
 {
-    (void)state;
-    struct addresses list = { 0 };
+    struct addresses list = {};
     look_up(&list, ".1 .2 .3");
     look_up(&list, ".3 .1 .2");
     expect_tries(list, ".1 .2 .3");
@@ -68,10 +65,9 @@ static void a_name_server_that_rotates_moves_no_connection(void **state)
     expect_tries(list, ".4 .3");
 }
 
-static void the_list_has_a_limit_and_no_duplicates(void **state)
+static void the_list_has_a_limit_and_no_duplicates(void **)
 {
-    (void)state;
-    struct addresses list = { 0 };
+    struct addresses list = {};
     look_up(&list, ".1 .2 .1 .3 .4 .5 .6 .7 .8 .9");
     expect_tries(list, ".1 .2 .3 .4 .5 .6 .7 .8");
 }

@@ -18,7 +18,7 @@ static void copy(const char *from, const char *to)
 /* The outcome of one GET, which is ended without an answer `fails` times first. */
 static void expect_served(unsigned fails)
 {
-    struct probe probe = { 0 };
+    struct probe probe = {};
     for (unsigned i = 0; i <= fails; i++) {
         probe_clear(&probe);
         client_get(&client, &probe, "/x", PATIENCE_NS);
@@ -30,10 +30,9 @@ static void expect_served(unsigned fails)
 }
 
 /* A whole new authority, for the server and for us, under a client that runs. */
-static void a_cluster_may_change_its_authority(void **state)
+static void a_cluster_may_change_its_authority(void **)
 {
-    (void)state;
-    struct front front = { 0 };
+    struct front front = {};
     char authority[128], server[64];
     copy("ca.pem", "now-ca.pem");
     copy("client.pem", "now.pem");
@@ -61,11 +60,10 @@ static void a_cluster_may_change_its_authority(void **state)
 }
 
 /* The server has a new authority, and our file of it was written in part. */
-static void a_file_that_cannot_be_taken_is_blamed(void **state)
+static void a_file_that_cannot_be_taken_is_blamed(void **)
 {
-    (void)state;
-    struct front front = { 0 };
-    struct probe probe = { 0 };
+    struct front front = {};
+    struct probe probe = {};
     char server[64];
     put("half.pem", "-----BEGIN CERTIFICATE-----\nAAAA\n");
     copy("ca.pem", "now-ca.pem");
@@ -85,9 +83,8 @@ static void a_file_that_cannot_be_taken_is_blamed(void **state)
 }
 
 /* Files that are of no use, or not yet, are found when a token is refused; each time the connection that stands serves. */
-static void what_is_of_no_use_costs_no_connection(void **state)
+static void what_is_of_no_use_costs_no_connection(void **)
 {
-    (void)state;
     static const struct {
         const char *from, *to;
     } steps[] = {
@@ -96,7 +93,7 @@ static void what_is_of_no_use_costs_no_connection(void **state)
     char tokens[128], server[64], token[16];
     put("half.pem", "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n-----BEGIN CERT");
     snprintf(tokens, sizeof tokens, "%s/tokens", folder);
-    struct front front = { 0 };
+    struct front front = {};
     copy("ca.pem", "now-ca.pem");
     copy("client.pem", "now.pem");
     copy("client.key", "now.key");
@@ -121,13 +118,12 @@ static void what_is_of_no_use_costs_no_connection(void **state)
 }
 
 /* The new key has been written, its certificate not yet. A connection that stands hides this until it ends. */
-static void a_pair_that_works_is_kept_until_the_next_one_does(void **state)
+static void a_pair_that_works_is_kept_until_the_next_one_does(void **)
 {
-    (void)state;
     char authority[128], tokens[128], server[64];
     snprintf(authority, sizeof authority, "%s/ca.pem", folder);
     snprintf(tokens, sizeof tokens, "%s/tokens", folder);
-    struct front front = { 0 };
+    struct front front = {};
     copy("client.pem", "now.pem");
     copy("client.key", "now.key");
     put("tokens", "first\n");
@@ -168,10 +164,9 @@ static void put_plugin(const char *name, const char *first)
     unlink(path);
 }
 
-static void a_plugins_certificate_is_presented_and_replaced(void **state)
+static void a_plugins_certificate_is_presented_and_replaced(void **)
 {
-    (void)state;
-    struct front front = { 0 };
+    struct front front = {};
     char ca[128], server[64];
     static const char user[] = "exec: {apiVersion: client.authentication.k8s.io/v1, command: ./plugin, interactiveMode: Never}";
     static const char trust[] = ", certificate-authority: ca.pem";
@@ -181,7 +176,7 @@ static void a_plugins_certificate_is_presented_and_replaced(void **state)
     expect(&front, trust, user, TRANSPORT_ANSWERED, 200, NULL);
     put_plugin("stranger-client", "''");
     expect(&front, trust, user, TRANSPORT_BROKEN, 0, "broke off");
-    struct probe probe = { 0 };
+    struct probe probe = {};
     const unsigned never = 0;
     put_plugin("client", "stranger-client");
     snprintf(server, sizeof server, "https://127.0.0.1:%u", front.port);
@@ -203,11 +198,10 @@ static void a_plugins_certificate_is_presented_and_replaced(void **state)
 }
 
 /* libcurl finds the old connection ended, and then cannot load the new key. */
-static void an_ended_connection_is_not_the_reason_for_a_bad_key(void **state)
+static void an_ended_connection_is_not_the_reason_for_a_bad_key(void **)
 {
-    (void)state;
-    struct front front = { 0 };
-    struct probe probe = { 0 };
+    struct front front = {};
+    struct probe probe = {};
     const unsigned never = 0;
     char server[64];
     copy("stranger-client.pem", "mixed.pem");
@@ -230,11 +224,10 @@ static void an_ended_connection_is_not_the_reason_for_a_bad_key(void **state)
 }
 
 /* A plugin prints the same certificate twice, first with a wrong key. */
-static void a_plugins_key_is_replaced_alone(void **state)
+static void a_plugins_key_is_replaced_alone(void **)
 {
-    (void)state;
-    struct front front = { 0 };
-    struct probe probe = { 0 };
+    struct front front = {};
+    struct probe probe = {};
     const unsigned never = 0;
     char server[64];
     copy("client.pem", "mixed.pem");
@@ -254,10 +247,9 @@ static void a_plugins_key_is_replaced_alone(void **state)
     front_stop(&front);
 }
 
-static void a_rotated_token_is_read_again_on_401(void **state)
+static void a_rotated_token_is_read_again_on_401(void **)
 {
-    (void)state;
-    struct front front = { 0 };
+    struct front front = {};
     char tokens[128], server[64];
     snprintf(tokens, sizeof tokens, "%s/tokens", folder);
     put("tokens", "first\n");
@@ -272,7 +264,7 @@ static void a_rotated_token_is_read_again_on_401(void **state)
         { "first\n", "first\n", 200 }, { "second\n", "second\n", 200 }, { "third\n", "second\n", 401 }, { "third\n", "third\n", 200 }
     };
     for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
-        struct probe probe = { 0 };
+        struct probe probe = {};
         put("tokens", steps[i].accepted);
         put("token", steps[i].held);
         client_get(&client, &probe, "/x", PATIENCE_NS);
@@ -290,10 +282,9 @@ static void a_rotated_token_is_read_again_on_401(void **state)
     front_stop(&front);
 }
 
-static void one_401_is_overcome_two_are_told(void **state)
+static void one_401_is_overcome_two_are_told(void **)
 {
-    (void)state;
-    struct front front = { 0 };
+    struct front front = {};
     put("token", "t");
     front_start(&front, "server", "--refuse", "1");
     expect_by(&front, "127.0.0.1", ", certificate-authority: ca.pem", "tokenFile: token", TRANSPORT_ANSWERED, 200, NULL);
@@ -303,9 +294,8 @@ static void one_401_is_overcome_two_are_told(void **state)
     front_stop(&front);
 }
 
-static int make_world(void **state)
+static int make_world(void **)
 {
-    (void)state;
     return tls_world_make(serve_plainly);
 }
 

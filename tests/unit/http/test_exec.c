@@ -22,10 +22,9 @@ static char *nothing[] = { NULL };
 static char command[128];
 static atomic_uint wanted; /* the number of the token that the server takes */
 
-static void serve_checking(struct server *s, int fd, unsigned index)
+static void serve_checking(struct server *s, int fd, unsigned)
 {
     char request[SERVER_REQUEST_MAX], line[64];
-    (void)index;
     while (server_read_text(s, fd, request)) {
         snprintf(line, sizeof line, "\r\nAuthorization: Bearer t%u\r\n", atomic_load(&wanted));
         server_answer(fd, strstr(request, line) ? 200 : 401, "{}");
@@ -67,9 +66,8 @@ static unsigned runs(void)
     return count;
 }
 
-static int open_all(void **state)
+static int open_all(void **)
 {
-    (void)state;
     strcpy(folder, "/tmp/leasehold-exec-XXXXXX");
     if (!mkdtemp(folder))
         return -1;
@@ -88,10 +86,9 @@ static int open_all(void **state)
     return 0;
 }
 
-static int close_all(void **state)
+static int close_all(void **)
 {
     char remove[160];
-    (void)state;
     client_close(&client);
     server_stop(&server);
     snprintf(remove, sizeof remove, "rm -rf '%s'", folder);
@@ -101,7 +98,7 @@ static int close_all(void **state)
 /* One GET with this limit: its outcome and status, and words of its sentence. */
 static void expect(int64_t limit_ns, enum transport_outcome outcome, int status, const char *words)
 {
-    struct probe probe = { 0 };
+    struct probe probe = {};
     client_get(&client, &probe, "/x", limit_ns);
     assert_true(client_turn(&client, &probe.answers, 1, limit_ns + 20 * S));
     if (probe.outcome != outcome || probe.status != status || !strstr(probe.message, words))
@@ -116,9 +113,8 @@ static void turn_for(int64_t ns)
     assert_false(client_turn(&client, &never, 1, ns));
 }
 
-static void requests_wait_for_one_run(void **state)
+static void requests_wait_for_one_run(void **)
 {
-    (void)state;
     struct probe probes[20];
     memset(probes, 0, sizeof probes);
     put_plugin("sleep 1; say");
@@ -135,10 +131,9 @@ static void requests_wait_for_one_run(void **state)
     assert_int_equal(runs(), 1);
 }
 
-static void a_watch_waits_too(void **state)
+static void a_watch_waits_too(void **)
 {
-    (void)state;
-    struct probe probe = { 0 };
+    struct probe probe = {};
     put_plugin("sleep 0.2; say");
     client_watch(&client, &probe, "/w", 30 * S, 0);
     assert_true(client_turn(&client, &probe.answers, 1, 30 * S));
@@ -146,18 +141,16 @@ static void a_watch_waits_too(void **state)
     probe_clear(&probe);
 }
 
-static void a_request_waits_no_longer_than_its_limit(void **state)
+static void a_request_waits_no_longer_than_its_limit(void **)
 {
-    (void)state;
     put_plugin("sleep 2; say");
     expect(S / 3, TRANSPORT_NOT_SENT, 0, "has not answered within 0.333s; still waiting");
     expect(30 * S, TRANSPORT_ANSWERED, 200, "");
     assert_int_equal(runs(), 1);
 }
 
-static void a_failure_is_told_and_not_repeated_at_once(void **state)
+static void a_failure_is_told_and_not_repeated_at_once(void **)
 {
-    (void)state;
     put_plugin("echo 'Error: log in first' >&2; exit 7");
     static const char words[] = " of user \"dev\" ended with exit code 7: Error: log in first";
     for (int i = 0; i < 5; i++)
@@ -171,24 +164,21 @@ static void a_failure_is_told_and_not_repeated_at_once(void **state)
     assert_int_equal(runs(), 2);
 }
 
-static void what_it_may_print_is_said(void **state)
+static void what_it_may_print_is_said(void **)
 {
-    (void)state;
     put_plugin(
         "echo '{\"apiVersion\":\"client.authentication.k8s.io/v1beta1\",\"kind\":\"ExecCredential\",\"status\":{\"token\":\"t1\"}}'");
     expect(30 * S, TRANSPORT_NOT_SENT, 0, "its apiVersion is client.authentication.k8s.io/v1beta1, while the kubeconfig says client");
 }
 
-static void one_that_is_missing_is_named_with_its_hint(void **state)
+static void one_that_is_missing_is_named_with_its_hint(void **)
 {
-    (void)state;
     plugin.install_hint = (char *)(uintptr_t)"get it from\nthe shop";
     expect(30 * S, TRANSPORT_NOT_SENT, 0, "/plugin of user \"dev\" does not exist: get it from?the shop");
 }
 
-static void one_that_has_no_shell_line_is_said_so(void **state)
+static void one_that_has_no_shell_line_is_said_so(void **)
 {
-    (void)state;
     FILE *file = fopen(command, "w");
     fputs("say", file);
     fclose(file);
@@ -196,9 +186,8 @@ static void one_that_has_no_shell_line_is_said_so(void **state)
     expect(30 * S, TRANSPORT_NOT_SENT, 0, "cannot be started: Exec format error");
 }
 
-static void one_that_must_ask_finds_nobody(void **state)
+static void one_that_must_ask_finds_nobody(void **)
 {
-    (void)state;
     plugin.mode = KUBE_EXEC_ALWAYS;
     plugin.interactive = true;
     client_close(&client);
@@ -209,9 +198,8 @@ static void one_that_must_ask_finds_nobody(void **state)
     assert_int_equal(runs(), 0);
 }
 
-static void a_refused_token_is_asked_for_anew(void **state)
+static void a_refused_token_is_asked_for_anew(void **)
 {
-    (void)state;
     put_plugin("sleep 0.1; say");
     expect(30 * S, TRANSPORT_ANSWERED, 200, "");
     atomic_store(&wanted, 2);
@@ -230,9 +218,8 @@ static void a_refused_token_is_asked_for_anew(void **state)
     assert_int_equal(runs(), 2);
 }
 
-static void a_refused_token_is_kept_when_there_is_no_other(void **state)
+static void a_refused_token_is_kept_when_there_is_no_other(void **)
 {
-    (void)state;
     put_plugin("[ $n = 1 ] && say || { echo offline >&2; exit 1; }");
     expect(30 * S, TRANSPORT_ANSWERED, 200, "");
     turn_for(KUBE_CREDENTIAL_PAUSE_NS);
@@ -246,9 +233,8 @@ static void a_refused_token_is_kept_when_there_is_no_other(void **state)
 /* Prints `,"expirationTimestamp":"…"` for so many seconds from now. */
 #define EXPIRY "',\"expirationTimestamp\":\"'$(date -u -d @$(($(date +%%s) + %d)) +%%Y-%%m-%%dT%%H:%%M:%%SZ)'\"'"
 
-static void the_old_token_serves_while_the_next_is_asked_for(void **state)
+static void the_old_token_serves_while_the_next_is_asked_for(void **)
 {
-    (void)state;
     char script[512];
     snprintf(script, sizeof script, "[ $n = 1 ] || while [ ! -e go ]; do sleep 0.05; done; e=" EXPIRY "; say \"$e\"", 40);
     put_plugin(script);
@@ -269,10 +255,9 @@ static void the_old_token_serves_while_the_next_is_asked_for(void **state)
     assert_int_equal(runs(), 2);
 }
 
-static void nothing_is_left_of_one_that_runs_when_we_go(void **state)
+static void nothing_is_left_of_one_that_runs_when_we_go(void **)
 {
-    (void)state;
-    struct probe probe = { 0 };
+    struct probe probe = {};
     put_plugin("sleep 1000");
     client_get(&client, &probe, "/x", 30 * S);
     while (runs() == 0)
@@ -288,9 +273,8 @@ static void nothing_is_left_of_one_that_runs_when_we_go(void **state)
     client_open_config(&client, &client.config, NULL);
 }
 
-static void a_command_can_wait_before_it_asks(void **state)
+static void a_command_can_wait_before_it_asks(void **)
 {
-    (void)state;
     put_plugin("sleep 0.5; say");
     while (http_transport_asks_plugin(client.transport))
         turn_for(50 * MS);

@@ -43,7 +43,7 @@ static void close_world(void)
 
 static int status_of(enum transport_priority priority, bool stream)
 {
-    struct probe probe = { 0 };
+    struct probe probe = {};
     client_start(
         &client, &probe,
         &(struct transport_request){ .method = "GET", .path = "/", .limit_ns = PATIENCE_NS, .priority = priority, .stream = stream });
@@ -72,9 +72,8 @@ static void get_together(size_t count)
     }
 }
 
-static void each_kind_of_request_leaves_a_server_that_fails(void **state)
+static void each_kind_of_request_leaves_a_server_that_fails(void **)
 {
-    (void)state;
     for (int kind = 0; kind < 3; kind++) {
         enum transport_priority priority = kind == 0 ? TRANSPORT_PRIORITY_LOCK : TRANSPORT_PRIORITY_OTHER;
         open_world(2, 500);
@@ -85,9 +84,8 @@ static void each_kind_of_request_leaves_a_server_that_fails(void **state)
     }
 }
 
-static void a_watch_that_ends_with_an_error_event_moves(void **state)
+static void a_watch_that_ends_with_an_error_event_moves(void **)
 {
-    (void)state;
     open_world(1, 200);
     assert_int_equal(status_of(TRANSPORT_PRIORITY_OTHER, true), 200);
     assert_int_equal(status_of(TRANSPORT_PRIORITY_OTHER, true), 200);
@@ -95,9 +93,8 @@ static void a_watch_that_ends_with_an_error_event_moves(void **state)
     close_world();
 }
 
-static void idle_connections_are_left_too(void **state)
+static void idle_connections_are_left_too(void **)
 {
-    (void)state;
     open_world(0, 503);
     get_together(HTTP_LOCK_CONNECTIONS_MAX);
     atomic_store(&broken, atomic_load(&server.connections));
@@ -120,21 +117,18 @@ static void is_left_only_after_a_row_of(int status)
     close_world();
 }
 
-static void a_server_is_left_only_after_429_in_a_row(void **state)
+static void a_server_is_left_only_after_429_in_a_row(void **)
 {
-    (void)state;
     is_left_only_after_a_row_of(429);
 }
 
-static void a_server_is_left_only_after_401_in_a_row(void **state)
+static void a_server_is_left_only_after_401_in_a_row(void **)
 {
-    (void)state;
     is_left_only_after_a_row_of(401);
 }
 
-static void a_watch_leaves_a_server_that_answers_401(void **state)
+static void a_watch_leaves_a_server_that_answers_401(void **)
 {
-    (void)state;
     open_world(1, 401);
     for (int i = 0; i < HTTP_REJECTIONS_MAX; i++)
         assert_int_equal(status_of(TRANSPORT_PRIORITY_OTHER, true), 401);
@@ -142,9 +136,8 @@ static void a_watch_leaves_a_server_that_answers_401(void **state)
     close_world();
 }
 
-static void a_thousand_groups_open_few_connections_if_all_servers_fail(void **state)
+static void a_thousand_groups_open_few_connections_if_all_servers_fail(void **)
 {
-    (void)state;
     static const int statuses[] = { 401, 429, 500 };
     for (size_t i = 0; i < sizeof statuses / sizeof *statuses; i++) {
         open_world(SERVER_CONNECTIONS_MAX, statuses[i]);

@@ -33,7 +33,7 @@ static void close_plain(void)
 /* One GET with this limit must end like this. */
 static void expect(server_fn *serve, int64_t limit_ns, enum transport_outcome outcome, const char *sentence)
 {
-    struct probe probe = { 0 };
+    struct probe probe = {};
     open_plain(serve);
     int64_t before = clock_now().boot_ns;
     client_get(&client, &probe, "/x", limit_ns);
@@ -51,17 +51,15 @@ static void expect(server_fn *serve, int64_t limit_ns, enum transport_outcome ou
     close_plain();
 }
 
-static void serve_nothing(struct server *s, int fd, unsigned index)
+static void serve_nothing(struct server *s, int fd, unsigned)
 {
-    (void)index;
     if (server_read(s, fd))
         server_wait_end(s, fd);
 }
 
-static void never_answering_is_a_timeout_with_reset(void **state)
+static void never_answering_is_a_timeout_with_reset(void **)
 {
-    (void)state;
-    struct probe probe = { 0 };
+    struct probe probe = {};
     open_plain(serve_nothing);
     int64_t before = clock_now().boot_ns;
     client_get(&client, &probe, "/x", 100 * MS);
@@ -89,10 +87,9 @@ static void serve_then_freeze(struct server *s, int fd, unsigned index)
     }
 }
 
-static void after_a_timeout_no_old_connection_is_used(void **state)
+static void after_a_timeout_no_old_connection_is_used(void **)
 {
-    (void)state;
-    struct probe a = { 0 }, b = { 0 }, c = { 0 };
+    struct probe a = {}, b = {}, c = {};
     open_plain(serve_then_freeze);
     client_get(&client, &a, "/a", PATIENCE_NS);
     client_get(&client, &b, "/b", PATIENCE_NS);
@@ -115,9 +112,8 @@ static void after_a_timeout_no_old_connection_is_used(void **state)
 }
 
 /* Answers one request; hangs up on the second, and from then on nobody listens. */
-static void serve_once_and_vanish(struct server *s, int fd, unsigned index)
+static void serve_once_and_vanish(struct server *s, int fd, unsigned)
 {
-    (void)index;
     if (!server_read(s, fd))
         return;
     server_answer(fd, 200, "{}");
@@ -127,10 +123,9 @@ static void serve_once_and_vanish(struct server *s, int fd, unsigned index)
 
 /* libcurl sends again by itself when a used connection ends without an answer; that its second attempt is refused does not make
  * the first one unsent. */
-static void a_request_lost_on_a_used_connection_may_have_been_sent(void **state)
+static void a_request_lost_on_a_used_connection_may_have_been_sent(void **)
 {
-    (void)state;
-    struct probe probe = { 0 };
+    struct probe probe = {};
     open_plain(serve_once_and_vanish);
     client_get(&client, &probe, "/1", PATIENCE_NS);
     client_finish(&client, &probe);
@@ -150,16 +145,14 @@ static void close_with_reset(int fd)
     setsockopt(fd, SOL_SOCKET, SO_LINGER, &none, sizeof none);
 }
 
-static void serve_reset(struct server *s, int fd, unsigned index)
+static void serve_reset(struct server *s, int fd, unsigned)
 {
-    (void)index;
     if (server_read(s, fd))
         close_with_reset(fd);
 }
 
-static void serve_reset_within(struct server *s, int fd, unsigned index)
+static void serve_reset_within(struct server *s, int fd, unsigned)
 {
-    (void)index;
     if (!server_read(s, fd))
         return;
     server_write(fd, "HTTP/1.1 200 X\r\nContent-Length: 100\r\n\r\n{\"a\":");
@@ -167,50 +160,43 @@ static void serve_reset_within(struct server *s, int fd, unsigned index)
     close_with_reset(fd);
 }
 
-static void serve_close(struct server *s, int fd, unsigned index)
+static void serve_close(struct server *s, int fd, unsigned)
 {
-    (void)index;
     server_read(s, fd);
 }
 
-static void serve_close_within(struct server *s, int fd, unsigned index)
+static void serve_close_within(struct server *s, int fd, unsigned)
 {
-    (void)index;
     if (server_read(s, fd))
         server_write(fd, "HTTP/1.1 200 X\r\nContent-Length: 100\r\n\r\n{\"a\":");
 }
 
-static void serve_close_within_headers(struct server *s, int fd, unsigned index)
+static void serve_close_within_headers(struct server *s, int fd, unsigned)
 {
-    (void)index;
     if (server_read(s, fd))
         server_write(fd, "HTTP/1.1 200 X\r\nContent-Le");
 }
 
-static void serve_close_within_chunk(struct server *s, int fd, unsigned index)
+static void serve_close_within_chunk(struct server *s, int fd, unsigned)
 {
-    (void)index;
     if (server_read(s, fd))
         server_write(fd, "HTTP/1.1 200 X\r\nTransfer-Encoding: chunked\r\n\r\n10\r\n{\"a\":");
 }
 
-static void serve_bad_chunk(struct server *s, int fd, unsigned index)
+static void serve_bad_chunk(struct server *s, int fd, unsigned)
 {
-    (void)index;
     if (server_read(s, fd))
         server_write(fd, "HTTP/1.1 200 X\r\nTransfer-Encoding: chunked\r\n\r\nnonsense\r\n{\"a\":");
 }
 
-static void serve_interim_only(struct server *s, int fd, unsigned index)
+static void serve_interim_only(struct server *s, int fd, unsigned)
 {
-    (void)index;
     if (server_read(s, fd))
         server_write(fd, "HTTP/1.1 103 X\r\n\r\n");
 }
 
-static void serve_another_protocol(struct server *s, int fd, unsigned index)
+static void serve_another_protocol(struct server *s, int fd, unsigned)
 {
-    (void)index;
     if (server_read(s, fd))
         server_write(fd, "HTTP/1.1 101 X\r\nUpgrade: x\r\nConnection: Upgrade\r\n\r\n");
 }
@@ -227,9 +213,8 @@ static void serve_refusing_copies(struct server *s, int fd, unsigned index)
         server_wait_end(s, fd);
 }
 
-static void what_becomes_of_a_copy_says_nothing_of_the_first(void **state)
+static void what_becomes_of_a_copy_says_nothing_of_the_first(void **)
 {
-    (void)state;
     static const struct {
         int status;
         bool write;
@@ -239,7 +224,7 @@ static void what_becomes_of_a_copy_says_nothing_of_the_first(void **state)
         { 409, true, TRANSPORT_ANSWERED }, { 200, true, TRANSPORT_ANSWERED }, { 429, false, TRANSPORT_ANSWERED },
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        struct probe probe = { 0 };
+        struct probe probe = {};
         int status = cases[i].status;
         struct transport_request request = { .method = "PUT", .path = "/2", .body = "{}", .body_size = 2, .limit_ns = PATIENCE_NS };
         server.user = &status;
@@ -262,9 +247,8 @@ static void what_becomes_of_a_copy_says_nothing_of_the_first(void **state)
     }
 }
 
-static void connections_that_end_too_early_are_broken(void **state)
+static void connections_that_end_too_early_are_broken(void **)
 {
-    (void)state;
     expect(serve_reset, PATIENCE_NS, TRANSPORT_BROKEN, "broke off");
     expect(serve_reset_within, PATIENCE_NS, TRANSPORT_BROKEN, "broke off");
     expect(serve_close, PATIENCE_NS, TRANSPORT_BROKEN, "broke off");
@@ -275,10 +259,9 @@ static void connections_that_end_too_early_are_broken(void **state)
     expect(serve_another_protocol, PATIENCE_NS, TRANSPORT_BROKEN, "broke off");
 }
 
-static void an_answer_cut_in_its_headers_has_no_body(void **state)
+static void an_answer_cut_in_its_headers_has_no_body(void **)
 {
-    (void)state;
-    struct probe probe = { 0 };
+    struct probe probe = {};
     open_plain(serve_close_within_headers);
     client_get(&client, &probe, "/x", PATIENCE_NS);
     client_finish(&client, &probe);
@@ -288,43 +271,38 @@ static void an_answer_cut_in_its_headers_has_no_body(void **state)
     close_plain();
 }
 
-static void serve_garbage(struct server *s, int fd, unsigned index)
+static void serve_garbage(struct server *s, int fd, unsigned)
 {
-    (void)index;
     if (server_read(s, fd))
         server_write(fd, "SSH-2.0-OpenSSH_9.2p1\r\nwhat else?\r\n");
     server_wait_end(s, fd);
 }
 
-static void serve_binary(struct server *s, int fd, unsigned index)
+static void serve_binary(struct server *s, int fd, unsigned)
 {
-    (void)index;
     if (server_read(s, fd))
         server_write_all(fd, "\0\x01\xff\xfe\0\0\r\n\r\n", 10);
     server_wait_end(s, fd);
 }
 
-static void serve_http2(struct server *s, int fd, unsigned index)
+static void serve_http2(struct server *s, int fd, unsigned)
 {
-    (void)index;
     if (server_read(s, fd))
         server_write_all(fd, "\0\0\x12\x04\0\0\0\0\0\0\x03\0\0\0\x80\0\x04\0\x01\0\0\0\x05\0\xff\xff\xff", 27);
     server_wait_end(s, fd);
 }
 
-static void what_is_not_http_is_broken(void **state)
+static void what_is_not_http_is_broken(void **)
 {
-    (void)state;
     expect(serve_garbage, PATIENCE_NS, TRANSPORT_BROKEN, "broke off");
     expect(serve_binary, PATIENCE_NS, TRANSPORT_BROKEN, "broke off");
     expect(serve_http2, PATIENCE_NS, TRANSPORT_BROKEN, "broke off");
 }
 
-static void serve_large(struct server *s, int fd, unsigned index)
+static void serve_large(struct server *s, int fd, unsigned)
 {
     char head[128];
     char *body = malloc(LARGE);
-    (void)index;
     memset(body, 'x', LARGE);
     if (server_read(s, fd)) {
         snprintf(head, sizeof head, "HTTP/1.1 200 X\r\nContent-Length: %d\r\n\r\n", LARGE);
@@ -334,11 +312,10 @@ static void serve_large(struct server *s, int fd, unsigned index)
     free(body);
 }
 
-static void an_answer_of_10_MB_is_broken_unless_asked_for(void **state)
+static void an_answer_of_10_MB_is_broken_unless_asked_for(void **)
 {
-    (void)state;
     expect(serve_large, PATIENCE_NS, TRANSPORT_BROKEN, "larger than 4194304 bytes");
-    struct probe probe = { 0 };
+    struct probe probe = {};
     open_plain(serve_large);
     struct transport_request request = { .method = "GET", .path = "/x", .limit_ns = PATIENCE_NS, .body_max = LARGE };
     client_start(&client, &probe, &request);
@@ -354,9 +331,8 @@ static void an_answer_of_10_MB_is_broken_unless_asked_for(void **state)
     close_plain();
 }
 
-static void serve_drop_by_drop(struct server *s, int fd, unsigned index)
+static void serve_drop_by_drop(struct server *s, int fd, unsigned)
 {
-    (void)index;
     if (!server_read(s, fd))
         return;
     server_write(fd, "HTTP/1.1 200 X\r\nContent-Length: 100\r\n\r\n");
@@ -364,9 +340,8 @@ static void serve_drop_by_drop(struct server *s, int fd, unsigned index)
         server_write(fd, "x");
 }
 
-static void serve_headers_drop_by_drop(struct server *s, int fd, unsigned index)
+static void serve_headers_drop_by_drop(struct server *s, int fd, unsigned)
 {
-    (void)index;
     if (!server_read(s, fd))
         return;
     server_write(fd, "HTTP/1.1 200 X\r\n");
@@ -374,16 +349,14 @@ static void serve_headers_drop_by_drop(struct server *s, int fd, unsigned index)
         server_write(fd, "X: x\r\n");
 }
 
-static void the_limit_holds_drop_by_drop(void **state)
+static void the_limit_holds_drop_by_drop(void **)
 {
-    (void)state;
     expect(serve_drop_by_drop, 300 * MS, TRANSPORT_TIMED_OUT, "within 0.3s");
     expect(serve_headers_drop_by_drop, 300 * MS, TRANSPORT_TIMED_OUT, "within 0.3s");
 }
 
-static void serve_header_flood(struct server *s, int fd, unsigned index)
+static void serve_header_flood(struct server *s, int fd, unsigned)
 {
-    (void)index;
     if (!server_read(s, fd))
         return;
     server_write(fd, "HTTP/1.1 200 X\r\n");
@@ -391,9 +364,8 @@ static void serve_header_flood(struct server *s, int fd, unsigned index)
         server_write(fd, "X-Flood: xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx\r\n");
 }
 
-static void serve_one_endless_header(struct server *s, int fd, unsigned index)
+static void serve_one_endless_header(struct server *s, int fd, unsigned)
 {
-    (void)index;
     if (!server_read(s, fd))
         return;
     server_write(fd, "HTTP/1.1 200 X\r\nX: ");
@@ -401,17 +373,15 @@ static void serve_one_endless_header(struct server *s, int fd, unsigned index)
         server_write(fd, "xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx");
 }
 
-static void a_flood_of_headers_is_broken(void **state)
+static void a_flood_of_headers_is_broken(void **)
 {
-    (void)state;
     expect(serve_header_flood, PATIENCE_NS, TRANSPORT_BROKEN, "65536 bytes of headers");
     expect(serve_one_endless_header, PATIENCE_NS, TRANSPORT_BROKEN, "");
 }
 
-static void a_refused_connection_was_not_sent(void **state)
+static void a_refused_connection_was_not_sent(void **)
 {
-    (void)state;
-    struct probe probe = { 0 };
+    struct probe probe = {};
     uint16_t port = 0;
     int fd = server_bind_any_port(&port);
     memset(&client, 0, sizeof client);
@@ -427,9 +397,8 @@ static void a_refused_connection_was_not_sent(void **state)
 }
 
 /* Nobody accepts, and the queue of those who wait to be accepted is full. */
-static void a_connect_that_hangs_was_not_sent(void **state)
+static void a_connect_that_hangs_was_not_sent(void **)
 {
-    (void)state;
     struct probe probes[6];
     memset(probes, 0, sizeof probes);
     memset(&client, 0, sizeof client);
@@ -455,10 +424,9 @@ static void a_connect_that_hangs_was_not_sent(void **state)
 }
 
 /* A server without TLS waits for the end of what it takes for a request. */
-static void a_server_that_speaks_no_tls_is_told_from_none(void **state)
+static void a_server_that_speaks_no_tls_is_told_from_none(void **)
 {
-    (void)state;
-    struct probe probe = { 0 };
+    struct probe probe = {};
     char url[64];
     server_start(&server, serve_nothing);
     snprintf(url, sizeof url, "https://127.0.0.1:%u", (unsigned)server.port);
@@ -482,9 +450,8 @@ static void a_server_that_speaks_no_tls_is_told_from_none(void **state)
     server_stop(&server);
 }
 
-static void a_request_that_waited_too_long_was_not_sent(void **state)
+static void a_request_that_waited_too_long_was_not_sent(void **)
 {
-    (void)state;
     struct probe probes[5];
     memset(probes, 0, sizeof probes);
     open_plain(serve_nothing);
@@ -503,10 +470,9 @@ static void a_request_that_waited_too_long_was_not_sent(void **state)
 
 /* ---- streams ---- */
 
-static void serve_stream(struct server *s, int fd, unsigned index)
+static void serve_stream(struct server *s, int fd, unsigned)
 {
     char request[SERVER_REQUEST_MAX];
-    (void)index;
     while (server_read_text(s, fd, request)) {
         if (strstr(request, "/gone")) {
             server_answer(fd, 410, "{\"code\":410}");
@@ -529,9 +495,8 @@ static void serve_stream(struct server *s, int fd, unsigned index)
 static atomic_uint parts_seen;
 
 /* Sends each part of a stream when the client has seen the one before it. The last one comes later than the limit of the request. */
-static void serve_in_step(struct server *s, int fd, unsigned index)
+static void serve_in_step(struct server *s, int fd, unsigned)
 {
-    (void)index;
     if (!server_read(s, fd))
         return;
     server_write(fd, "HTTP/1.1 200 X\r\nTransfer-Encoding: chunked\r\n\r\n");
@@ -542,10 +507,9 @@ static void serve_in_step(struct server *s, int fd, unsigned index)
     server_wait_end(s, fd);
 }
 
-static void a_stream_opens_delivers_and_ends(void **state)
+static void a_stream_opens_delivers_and_ends(void **)
 {
-    (void)state;
-    struct probe probe = { 0 };
+    struct probe probe = {};
     open_plain(serve_in_step);
     client_watch(&client, &probe, "/long", S, 0); /* the limit is for its headers only */
     assert_true(client_turn(&client, &probe.opens, 1, PATIENCE_NS));
@@ -564,10 +528,9 @@ static void a_stream_opens_delivers_and_ends(void **state)
     close_plain();
 }
 
-static void a_stream_refused_has_a_body(void **state)
+static void a_stream_refused_has_a_body(void **)
 {
-    (void)state;
-    struct probe probe = { 0 };
+    struct probe probe = {};
     open_plain(serve_stream);
     client_watch(&client, &probe, "/gone", PATIENCE_NS, 0);
     client_finish(&client, &probe);
@@ -579,10 +542,9 @@ static void a_stream_refused_has_a_body(void **state)
     close_plain();
 }
 
-static void a_stream_cut_is_broken(void **state)
+static void a_stream_cut_is_broken(void **)
 {
-    (void)state;
-    struct probe probe = { 0 };
+    struct probe probe = {};
     open_plain(serve_stream);
     client_watch(&client, &probe, "/cut", PATIENCE_NS, 0);
     client_finish(&client, &probe);
@@ -593,10 +555,9 @@ static void a_stream_cut_is_broken(void **state)
     close_plain();
 }
 
-static void a_silent_stream_is_broken_after_its_idle_time(void **state)
+static void a_silent_stream_is_broken_after_its_idle_time(void **)
 {
-    (void)state;
-    struct probe probe = { 0 };
+    struct probe probe = {};
     open_plain(serve_stream);
     int64_t before = clock_now().boot_ns;
     client_watch(&client, &probe, "/silent", PATIENCE_NS, 200 * MS);
@@ -610,10 +571,9 @@ static void a_silent_stream_is_broken_after_its_idle_time(void **state)
     close_plain();
 }
 
-static void a_stream_without_headers_is_a_timeout(void **state)
+static void a_stream_without_headers_is_a_timeout(void **)
 {
-    (void)state;
-    struct probe probe = { 0 };
+    struct probe probe = {};
     open_plain(serve_nothing);
     client_watch(&client, &probe, "/x", 100 * MS, 2 * PATIENCE_NS);
     client_finish(&client, &probe);
@@ -629,9 +589,8 @@ static void cancel_itself(struct probe *probe)
     probe->then = NULL;
 }
 
-static void a_stream_may_be_cancelled_by_its_own_callback(void **state)
+static void a_stream_may_be_cancelled_by_its_own_callback(void **)
 {
-    (void)state;
     struct probe opened = { .then = cancel_itself };
     open_plain(serve_stream);
     client_watch(&client, &opened, "/x", PATIENCE_NS, 0);
@@ -641,10 +600,9 @@ static void a_stream_may_be_cancelled_by_its_own_callback(void **state)
     close_plain();
 }
 
-static void streams_do_not_hold_up_requests_and_have_a_limit(void **state)
+static void streams_do_not_hold_up_requests_and_have_a_limit(void **)
 {
-    (void)state;
-    struct probe streams[HTTP_STREAMS_MAX], probe = { 0 }, other = { 0 };
+    struct probe streams[HTTP_STREAMS_MAX], probe = {}, other = {};
     memset(streams, 0, sizeof streams);
     open_plain(serve_stream);
     for (int i = 0; i < HTTP_STREAMS_MAX; i++)
@@ -675,9 +633,8 @@ static void streams_do_not_hold_up_requests_and_have_a_limit(void **state)
     probe_clear(&other);
 }
 
-static void serve_much_stream(struct server *s, int fd, unsigned index)
+static void serve_much_stream(struct server *s, int fd, unsigned)
 {
-    (void)index;
     char *chunk = malloc(65536 + 9);
     memcpy(chunk, "10000\r\n", 7);
     memset(chunk + 7, 'e', 65536);
@@ -691,10 +648,9 @@ static void serve_much_stream(struct server *s, int fd, unsigned index)
     free(chunk);
 }
 
-static void a_stream_may_be_larger_than_any_answer(void **state)
+static void a_stream_may_be_larger_than_any_answer(void **)
 {
-    (void)state;
-    struct probe probe = { 0 };
+    struct probe probe = {};
     open_plain(serve_much_stream);
     client_watch(&client, &probe, "/x", PATIENCE_NS, 0);
     client_finish(&client, &probe);

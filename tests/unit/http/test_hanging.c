@@ -59,7 +59,7 @@ static void let_pass(int64_t ns)
 
 static int64_t time_of_get(void)
 {
-    struct probe probe = { 0 };
+    struct probe probe = {};
     int64_t before = clock_now().boot_ns;
     client_get(&client, &probe, "/lock", 3 * S);
     client_finish(&client, &probe);
@@ -69,10 +69,9 @@ static int64_t time_of_get(void)
 }
 
 /* The network drops what it knew of connections: all that stand are dead, and nobody is told. */
-static void a_read_goes_round_a_write_that_hangs(void **state)
+static void a_read_goes_round_a_write_that_hangs(void **)
 {
-    (void)state;
-    struct probe first[3], write = { 0 }, release = { 0 };
+    struct probe first[3], write = {}, release = {};
     memset(first, 0, sizeof first);
     open_world(serve_unless_frozen);
     for (int i = 0; i < 3; i++)
@@ -100,10 +99,9 @@ static void a_read_goes_round_a_write_that_hangs(void **state)
     close_world();
 }
 
-static void serve_reads(struct server *s, int fd, unsigned index)
+static void serve_reads(struct server *s, int fd, unsigned)
 {
     char request[SERVER_REQUEST_MAX];
-    (void)index;
     while (server_read_text(s, fd, request)) {
         if (strncmp(request, "PUT", 3) == 0) {
             server_wait_end(s, fd);
@@ -113,9 +111,8 @@ static void serve_reads(struct server *s, int fd, unsigned index)
     }
 }
 
-static void no_number_of_hanging_writes_keeps_a_read_waiting(void **state)
+static void no_number_of_hanging_writes_keeps_a_read_waiting(void **)
 {
-    (void)state;
     enum { N = 20 };
     struct probe writes[N];
     memset(writes, 0, sizeof writes);
@@ -131,9 +128,8 @@ static void no_number_of_hanging_writes_keeps_a_read_waiting(void **state)
     close_world();
 }
 
-static void hanging_requests_have_a_limit(void **state)
+static void hanging_requests_have_a_limit(void **)
 {
-    (void)state;
     enum { N = HTTP_LATE_CONNECTIONS_MAX + 5 };
     struct probe writes[N];
     memset(writes, 0, sizeof writes);
@@ -153,7 +149,7 @@ static void hanging_requests_have_a_limit(void **state)
  * has got when the request is answered. */
 static unsigned connections_of_get_after_lost_packets(bool urgent)
 {
-    struct probe probe = { 0 };
+    struct probe probe = {};
     open_world(serve_plainly);
     atomic_store(&server.deaf, true);
     assert_int_equal(listen(server.listen_fd, 0), 0);
@@ -173,9 +169,8 @@ static unsigned connections_of_get_after_lost_packets(bool urgent)
     return connections;
 }
 
-static void an_urgent_request_sends_connect_probes(void **state)
+static void an_urgent_request_sends_connect_probes(void **)
 {
-    (void)state;
     assert_int_equal(connections_of_get_after_lost_packets(false), 2);
     unsigned connections = 0;
     for (int i = 0; i < 10 && connections < 3; i++) /* on a busy machine the first connection can be faster than a scout */

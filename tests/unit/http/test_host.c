@@ -25,7 +25,7 @@ int __wrap_thread_start_detached(void *(*work)(void *user), void *user, size_t s
 
 static void expect_failure(int error, const char *advice)
 {
-    struct probe probe = { 0 };
+    struct probe probe = {};
     thread_error = error;
     client_get(&client, &probe, "/x", PATIENCE_NS / 2);
     client_finish(&client, &probe);
@@ -41,16 +41,15 @@ static void expect_failure(int error, const char *advice)
 
 static void expect_answer(void)
 {
-    struct probe probe = { 0 };
+    struct probe probe = {};
     client_get(&client, &probe, "/x", PATIENCE_NS);
     client_finish(&client, &probe);
     assert_int_equal(probe.status, 200);
     probe_clear(&probe);
 }
 
-static void a_lookup_without_a_thread_names_the_cause_and_is_retried(void **state)
+static void a_lookup_without_a_thread_names_the_cause_and_is_retried(void **)
 {
-    (void)state;
     client_open(&client, "localhost", server.port, NULL);
     expect_failure(EAGAIN, "ulimit -u");
     expect_failure(EPERM, "clone");
@@ -67,10 +66,9 @@ static void note_if_outside(void *user, const char *address)
 }
 
 /* Its receiver may log, and the log function may need a lock of the thread that forks. */
-static void the_local_address_is_reported_outside_the_fork_gate(void **state)
+static void the_local_address_is_reported_outside_the_fork_gate(void **)
 {
     bool is_outside = false;
-    (void)state;
     memset(&client, 0, sizeof client);
     client_open(&client, "127.0.0.1", server.port, NULL);
     http_transport_on_address(client.transport, note_if_outside, &is_outside);

@@ -31,11 +31,10 @@ static void close_plain(void)
     server_stop(&server);
 }
 
-static void a_get_is_asked_and_answered(void **state)
+static void a_get_is_asked_and_answered(void **)
 {
-    (void)state;
     struct http_options options = { .user_agent = "leasehold/1.2 (\x01me)" };
-    struct probe probe = { 0 };
+    struct probe probe = {};
     char request[SERVER_REQUEST_MAX];
     memset(&client, 0, sizeof client);
     client.config.token = (char *)(uintptr_t)"secret";
@@ -59,10 +58,9 @@ static void a_get_is_asked_and_answered(void **state)
     close_plain();
 }
 
-static void bodies_are_sent_as_they_are(void **state)
+static void bodies_are_sent_as_they_are(void **)
 {
-    (void)state;
-    struct probe probe = { 0 };
+    struct probe probe = {};
     char request[SERVER_REQUEST_MAX];
     open_plain(serve_plainly);
     struct transport_request put = { .method = "PUT",
@@ -100,12 +98,11 @@ static void bodies_are_sent_as_they_are(void **state)
     close_plain();
 }
 
-static void a_connection_is_used_again(void **state)
+static void a_connection_is_used_again(void **)
 {
-    (void)state;
     open_plain(serve_plainly);
     for (int i = 0; i < 20; i++) {
-        struct probe probe = { 0 };
+        struct probe probe = {};
         client_get(&client, &probe, "/x", PATIENCE_NS);
         client_finish(&client, &probe);
         assert_int_equal(probe.status, 200);
@@ -116,10 +113,9 @@ static void a_connection_is_used_again(void **state)
     close_plain();
 }
 
-static void other_traffic_has_connections_of_its_own(void **state)
+static void other_traffic_has_connections_of_its_own(void **)
 {
-    (void)state;
-    struct probe lock = { 0 }, other = { 0 };
+    struct probe lock = {}, other = {};
     open_plain(serve_plainly);
     client_get(&client, &lock, "/lock", PATIENCE_NS);
     client_finish(&client, &lock);
@@ -132,16 +128,14 @@ static void other_traffic_has_connections_of_its_own(void **state)
     close_plain();
 }
 
-static void serve_slowly(struct server *s, int fd, unsigned index)
+static void serve_slowly(struct server *s, int fd, unsigned)
 {
-    (void)index;
     while (server_read(s, fd) && server_sleep(s, 50 * MS))
         server_answer(fd, 200, "{}");
 }
 
-static void lock_requests_go_by_deadline_on_few_connections(void **state)
+static void lock_requests_go_by_deadline_on_few_connections(void **)
 {
-    (void)state;
     enum { N = 8 };
     struct probe probes[N];
     memset(probes, 0, sizeof probes);
@@ -164,9 +158,8 @@ static void lock_requests_go_by_deadline_on_few_connections(void **state)
     close_plain();
 }
 
-static void at_most_four_lock_connections_open(void **state)
+static void at_most_four_lock_connections_open(void **)
 {
-    (void)state;
     enum { N = WINDOW_LONG_QUEUE }; /* with more, the slow answers of a busy machine would open the window */
     struct probe probes[N];
     memset(probes, 0, sizeof probes);
@@ -185,19 +178,17 @@ static void at_most_four_lock_connections_open(void **state)
     close_plain();
 }
 
-static void serve_once_then_close(struct server *s, int fd, unsigned index)
+static void serve_once_then_close(struct server *s, int fd, unsigned)
 {
-    (void)index;
     if (server_read(s, fd))
         server_answer(fd, 200, "{}");
 }
 
-static void a_connection_closed_while_idle_is_replaced(void **state)
+static void a_connection_closed_while_idle_is_replaced(void **)
 {
-    (void)state;
     open_plain(serve_once_then_close);
     for (unsigned i = 0; i < 5; i++) {
-        struct probe probe = { 0 };
+        struct probe probe = {};
         client_get(&client, &probe, "/x", PATIENCE_NS);
         client_finish(&client, &probe);
         assert_int_equal(probe.outcome, TRANSPORT_ANSWERED);
@@ -208,10 +199,9 @@ static void a_connection_closed_while_idle_is_replaced(void **state)
     close_plain();
 }
 
-static void serve_headers(struct server *s, int fd, unsigned index)
+static void serve_headers(struct server *s, int fd, unsigned)
 {
     char request[SERVER_REQUEST_MAX];
-    (void)index;
     while (server_read_text(s, fd, request)) {
         if (strstr(request, "/redirect"))
             server_write(fd, "HTTP/1.1 302 X\r\nLocation: /elsewhere\r\nContent-Length: 2\r\n\r\nno");
@@ -230,9 +220,8 @@ static void serve_headers(struct server *s, int fd, unsigned index)
     }
 }
 
-static void answers_of_every_form_are_read(void **state)
+static void answers_of_every_form_are_read(void **)
 {
-    (void)state;
     static const struct {
         const char *path;
         int status;
@@ -244,7 +233,7 @@ static void answers_of_every_form_are_read(void **state)
     };
     open_plain(serve_headers);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        struct probe probe = { 0 };
+        struct probe probe = {};
         client_get(&client, &probe, cases[i].path, PATIENCE_NS);
         client_finish(&client, &probe);
         assert_int_equal(probe.outcome, TRANSPORT_ANSWERED);
@@ -257,10 +246,9 @@ static void answers_of_every_form_are_read(void **state)
     close_plain();
 }
 
-static void what_cannot_be_a_request_is_refused(void **state)
+static void what_cannot_be_a_request_is_refused(void **)
 {
-    (void)state;
-    static const struct transport_handler handler = { 0 };
+    static const struct transport_handler handler = {};
     static const struct transport_handler good = { .on_answer = (void (*)(void *, const struct transport_answer *))abort };
     struct transport_call *call = NULL;
     (void)handler;
@@ -291,10 +279,9 @@ static struct {
     leasehold_time last_byte;
 } parts;
 
-static void serve_in_two_parts(struct server *s, int fd, unsigned index)
+static void serve_in_two_parts(struct server *s, int fd, unsigned)
 {
     static const char *const part[] = { "HTTP/1.1 200 X\r\nContent-Length: 2\r\n\r\n{", "}" };
-    (void)index;
     if (!server_read(s, fd))
         return;
     for (unsigned i = 0; i < 2 && server_reaches(&parts.let, i + 1); i++) {
@@ -305,19 +292,16 @@ static void serve_in_two_parts(struct server *s, int fd, unsigned index)
 }
 
 /* Runs in the dispatch that found the first part, before that is read. */
-static void let_the_rest_arrive(void *user, leasehold_time now)
+static void let_the_rest_arrive(void *, leasehold_time)
 {
-    (void)user;
-    (void)now;
     atomic_store(&parts.let, 2);
     assert_true(server_reaches(&parts.written, 2));
     parts.last_byte = clock_now();
 }
 
-static void a_receipt_is_no_older_than_the_last_byte(void **state)
+static void a_receipt_is_no_older_than_the_last_byte(void **)
 {
-    (void)state;
-    struct probe probe = { 0 };
+    struct probe probe = {};
     struct loop_timer meanwhile;
     open_plain(serve_in_two_parts);
     client_get(&client, &probe, "/x", 5 * S);
@@ -349,9 +333,8 @@ static void start_the_next(struct probe *probe)
     }
 }
 
-static void a_callback_may_start_the_next_request(void **state)
+static void a_callback_may_start_the_next_request(void **)
 {
-    (void)state;
     open_plain(serve_plainly);
     chained[0].then = start_the_next;
     client_get(&client, &chained[0], "/x", PATIENCE_NS);
@@ -371,10 +354,9 @@ static void cancel_the_other(struct probe *probe)
         client_cancel(probe->client, victim);
 }
 
-static void a_callback_may_cancel_another_request(void **state)
+static void a_callback_may_cancel_another_request(void **)
 {
-    (void)state;
-    struct probe first = { .then = cancel_the_other }, second = { 0 };
+    struct probe first = { .then = cancel_the_other }, second = {};
     open_plain(serve_slowly);
     victim = &second;
     client_get(&client, &first, "/1", PATIENCE_NS);
@@ -390,10 +372,9 @@ static void a_callback_may_cancel_another_request(void **state)
 }
 
 /* Answers nothing but what is asked for as the last. */
-static void serve_the_last(struct server *s, int fd, unsigned index)
+static void serve_the_last(struct server *s, int fd, unsigned)
 {
     char request[SERVER_REQUEST_MAX];
-    (void)index;
     if (!server_read_text(s, fd, request))
         return;
     if (strstr(request, "/last"))
@@ -401,11 +382,10 @@ static void serve_the_last(struct server *s, int fd, unsigned index)
     server_wait_end(s, fd);
 }
 
-static void cancelled_requests_are_never_heard_of(void **state)
+static void cancelled_requests_are_never_heard_of(void **)
 {
-    (void)state;
     enum { N = 12 };
-    struct probe probes[N], last = { 0 };
+    struct probe probes[N], last = {};
     memset(probes, 0, sizeof probes);
     open_plain(serve_the_last);
     for (int i = 0; i < N; i++)
@@ -424,10 +404,9 @@ static void cancelled_requests_are_never_heard_of(void **state)
     close_plain();
 }
 
-static void freeing_abandons_everything_with_a_reset(void **state)
+static void freeing_abandons_everything_with_a_reset(void **)
 {
-    (void)state;
-    struct probe probes[6], watch = { 0 };
+    struct probe probes[6], watch = {};
     memset(probes, 0, sizeof probes);
     open_plain(serve_the_last);
     for (int i = 0; i < 6; i++)
@@ -441,10 +420,9 @@ static void freeing_abandons_everything_with_a_reset(void **state)
     server_stop(&server);
 }
 
-static void a_forked_child_does_not_touch_the_parents_connections(void **state)
+static void a_forked_child_does_not_touch_the_parents_connections(void **)
 {
-    (void)state;
-    struct probe probe = { 0 };
+    struct probe probe = {};
     open_plain(serve_slowly);
     client_get(&client, &probe, "/x", 9 * S);
     client_reach(&client, &server.requests, 1);
@@ -472,7 +450,7 @@ struct inherited {
 /* The descriptors of this process that a program it starts would inherit. */
 static struct inherited count_inherited(void)
 {
-    struct inherited count = { 0 };
+    struct inherited count = {};
     for (int fd = 3; fd < 256; fd++) {
         int flags = fcntl(fd, F_GETFD);
         if (flags < 0 || (flags & FD_CLOEXEC) != 0)
@@ -489,10 +467,9 @@ static struct inherited count_inherited(void)
 }
 
 /* curl_multi_init() of 7.88 opens a pair for curl_multi_wakeup() without SOCK_CLOEXEC, and no function returns its numbers. */
-static void only_libcurls_socket_pairs_are_inherited(void **state)
+static void only_libcurls_socket_pairs_are_inherited(void **)
 {
-    (void)state;
-    struct probe probe = { 0 };
+    struct probe probe = {};
     struct inherited before = count_inherited();
     open_plain(serve_plainly);
     client_get(&client, &probe, "/x", PATIENCE_NS);
@@ -508,10 +485,9 @@ static void only_libcurls_socket_pairs_are_inherited(void **state)
 
 /* ---- credentials ---- */
 
-static void serve_the_new_token_only(struct server *s, int fd, unsigned index)
+static void serve_the_new_token_only(struct server *s, int fd, unsigned)
 {
     char request[SERVER_REQUEST_MAX];
-    (void)index;
     while (server_read_text(s, fd, request)) {
         server_answer(fd, strstr(request, "Bearer new\r\n") ? 200 : 401, "{}");
     }
@@ -525,9 +501,8 @@ static void write_file(const char *path, const char *text)
     fclose(file);
 }
 
-static void a_401_reads_the_token_again_and_tries_once_more(void **state)
+static void a_401_reads_the_token_again_and_tries_once_more(void **)
 {
-    (void)state;
     char path[] = "/tmp/leasehold-token-XXXXXX";
     int fd = mkstemp(path);
     assert_true(fd >= 0);
@@ -538,7 +513,7 @@ static void a_401_reads_the_token_again_and_tries_once_more(void **state)
     server_start(&server, serve_the_new_token_only);
     client_open(&client, "127.0.0.1", server.port, NULL);
 
-    struct probe probe = { 0 };
+    struct probe probe = {};
     client_get(&client, &probe, "/1", PATIENCE_NS);
     client_finish(&client, &probe);
     assert_int_equal(probe.status, 401); /* twice with the old one, then told */
@@ -562,10 +537,9 @@ static void a_401_reads_the_token_again_and_tries_once_more(void **state)
     unlink(path);
 }
 
-static void a_401_for_a_fixed_token_is_told_at_once(void **state)
+static void a_401_for_a_fixed_token_is_told_at_once(void **)
 {
-    (void)state;
-    struct probe probe = { 0 };
+    struct probe probe = {};
     memset(&client, 0, sizeof client);
     client.config.token = (char *)(uintptr_t)"old";
     server_start(&server, serve_the_new_token_only);

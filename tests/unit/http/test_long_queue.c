@@ -16,10 +16,9 @@ static struct client client;
 static struct probe writes[WRITES];
 static atomic_uint hanging; /* requests for /hang that have arrived */
 
-static void serve_slowly(struct server *s, int fd, unsigned index)
+static void serve_slowly(struct server *s, int fd, unsigned)
 {
     char request[SERVER_REQUEST_MAX];
-    (void)index;
     while (server_read_text(s, fd, request)) {
         if (strstr(request, "/hang")) {
             atomic_fetch_add(&hanging, 1);
@@ -34,7 +33,7 @@ static void serve_slowly(struct server *s, int fd, unsigned index)
 
 static void start_put(struct probe *probe, const char *path, int64_t limit_ns)
 {
-    *probe = (struct probe){ 0 };
+    *probe = (struct probe){};
     struct transport_request request = { .method = "PUT", .path = path, .body = "{}", .body_size = 2, .limit_ns = limit_ns };
     request.deadline = clock_now();
     client_start(&client, probe, &request);
@@ -60,9 +59,8 @@ static void write_all(unsigned count, const char *path)
         expect_served(&writes[i]);
 }
 
-static int open_world(void **state)
+static int open_world(void **)
 {
-    (void)state;
     memset(&client, 0, sizeof client);
     atomic_store(&hanging, 0);
     server_start(&server, serve_slowly);
@@ -70,17 +68,15 @@ static int open_world(void **state)
     return 0;
 }
 
-static int close_world(void **state)
+static int close_world(void **)
 {
-    (void)state;
     client_close(&client);
     server_stop(&server);
     return 0;
 }
 
-static void the_pool_grows_keeps_its_connections_and_shrinks(void **state)
+static void the_pool_grows_keeps_its_connections_and_shrinks(void **)
 {
-    (void)state;
     write_all(WRITES, "/slow");
     unsigned connections = atomic_load(&server.connections);
     write_all(HTTP_LATE_CONNECTIONS_MAX / 2, "/slow");
@@ -93,9 +89,8 @@ static void the_pool_grows_keeps_its_connections_and_shrinks(void **state)
 }
 
 /* Rule "unanswered writes": a write that was given up ends at once, and is not sent again. */
-static void a_frozen_window_lets_others_pass_and_can_be_cancelled(void **state)
+static void a_frozen_window_lets_others_pass_and_can_be_cancelled(void **)
 {
-    (void)state;
     struct probe other;
     write_all(WRITES, "/slow");
     start_writes(HTTP_LATE_CONNECTIONS_MAX, "/hang");
@@ -111,9 +106,8 @@ static void a_frozen_window_lets_others_pass_and_can_be_cancelled(void **state)
 }
 
 /* This can fail only with libcurl 8.22 or later, see http_pool_distrust(). */
-static void a_request_passes_any_number_of_closed_connections(void **state)
+static void a_request_passes_any_number_of_closed_connections(void **)
 {
-    (void)state;
     write_all(WRITES, "/slow");
     http_pool_distrust(&client.transport->pools[HTTP_POOL_LOCK], LEASEHOLD_NEVER);
     write_all(1, "/quick");
@@ -121,9 +115,8 @@ static void a_request_passes_any_number_of_closed_connections(void **state)
 }
 
 /* The time in the queue counts, so a renewal keeps the time for its second try. */
-static void a_request_that_expires_in_the_queue_says_so(void **state)
+static void a_request_that_expires_in_the_queue_says_so(void **)
 {
-    (void)state;
     struct probe last;
     start_writes(WRITES, "/slow");
     start_put(&last, "/hang", S);

@@ -25,7 +25,7 @@ static void reject(struct script *w, struct call *c, const struct fault *f)
 
 static void lead_through(const struct fault *f)
 {
-    struct http_pool pool = { 0 };
+    struct http_pool pool = {};
     struct http_socket connection = { .pool = &pool };
     unsigned moves = 0, version = 10;
     int64_t quiet_until_ns = 0;
@@ -63,20 +63,18 @@ static void lead_through(const struct fault *f)
     script_close(w);
 }
 
-static void a_leader_keeps_its_term_while_one_server_works(void **state)
+static void a_leader_keeps_its_term_while_one_server_works(void **)
 {
     static const struct fault faults[] = {
         { 500, 0, 1 }, { 500, 0, HTTP_MOVES_MAX }, { 503, 1, 2 }, { 429, 0, 1 }, { 429, 1, 1 }, { 429, 32, 3 }, { 401, 0, 1 }
     };
-    (void)state;
     for (size_t i = 0; i < sizeof faults / sizeof *faults; i++)
         lead_through(&faults[i]);
 }
 
-static void moves_are_rare_while_all_servers_fail(void **state)
+static void moves_are_rare_while_all_servers_fail(void **)
 {
-    (void)state;
-    struct http_pool pool = { 0 };
+    struct http_pool pool = {};
     struct http_socket connection = { .pool = &pool };
     for (int hour = 1; hour <= 2; hour++) { /* a quiet time saves up no more moves */
         int moves = 0;

@@ -18,10 +18,9 @@ static struct client client;
 static struct probe probes[REQUESTS];
 static atomic_uint held, allowed, answered; /* requests for /held that have arrived, that may be answered, and that were */
 
-static void serve(struct server *s, int fd, unsigned index)
+static void serve(struct server *s, int fd, unsigned)
 {
     char request[SERVER_REQUEST_MAX];
-    (void)index;
     while (server_read_text(s, fd, request)) {
         if (strstr(request, "/drip")) {
             server_write(fd, "HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\n");
@@ -50,9 +49,8 @@ static void open_world(int64_t patience_ns)
     client_open(&client, "127.0.0.1", server.port, &(struct http_options){ .patience_ns = patience_ns });
 }
 
-static int close_world(void **state)
+static int close_world(void **)
 {
-    (void)state;
     server_stop(&server); /* first: if it reuses the number of a socket that libcurl has just closed, ThreadSanitizer reports a race */
     client_close(&client);
     for (unsigned i = 0; i < REQUESTS; i++)
@@ -129,9 +127,8 @@ static void send_on_all_connections(void)
         start(i, "/held", PATIENCE_NS);
 }
 
-static void unread_answers_allow_no_further_connection(void **state)
+static void unread_answers_allow_no_further_connection(void **)
 {
-    (void)state;
     answer_while_the_loop_stands(send_on_all_connections, IN_FLIGHT, 0);
     expect_no_new_connection();
 }
@@ -156,27 +153,23 @@ static int64_t answer_ns_after(bool has_tls, int64_t queued_ns, unsigned extra)
     return lane()->window.answer_ns;
 }
 
-static void unread_answers_cost_no_handshake_while_there_is_time(void **state)
+static void unread_answers_cost_no_handshake_while_there_is_time(void **)
 {
-    (void)state;
     assert_int_equal(answer_ns_after(true, WINDOW_URGENT_NS, 0), 0);
 }
 
-static void unread_answers_open_the_window_if_the_queue_is_old(void **state)
+static void unread_answers_open_the_window_if_the_queue_is_old(void **)
 {
-    (void)state;
     assert_true(answer_ns_after(true, WINDOW_URGENT_NS + 1, 0) >= OWN_DELAY_NS);
 }
 
-static void unread_answers_always_widen_the_window_without_tls(void **state)
+static void unread_answers_always_widen_the_window_without_tls(void **)
 {
-    (void)state;
     assert_true(answer_ns_after(false, 0, WINDOW_URGENT_MAX) >= OWN_DELAY_NS);
 }
 
-static void unread_answers_do_not_widen_a_larger_window(void **state)
+static void unread_answers_do_not_widen_a_larger_window(void **)
 {
-    (void)state;
     assert_int_equal(answer_ns_after(true, WINDOW_URGENT_NS + 1, WINDOW_URGENT_MAX), 0);
 }
 
@@ -187,9 +180,8 @@ static void send_one_that_gets_late(void)
     turn_until_late(1);
 }
 
-static void a_late_request_with_an_unread_answer_does_not_hang(void **state)
+static void a_late_request_with_an_unread_answer_does_not_hang(void **)
 {
-    (void)state;
     answer_while_the_loop_stands(send_one_that_gets_late, 1, MS);
     expect_no_new_connection();
 }
@@ -200,9 +192,8 @@ static void send_one_that_expires(void)
     start(0, "/held", OWN_DELAY_NS);
 }
 
-static void a_timeout_with_an_unread_answer_keeps_idle_connections(void **state)
+static void a_timeout_with_an_unread_answer_keeps_idle_connections(void **)
 {
-    (void)state;
     answer_while_the_loop_stands(send_one_that_expires, 1, 0);
     http_on_expiry(client.transport, clock_now()); /* before a timer of libcurl can read the answer */
     client_finish(&client, &probes[0]);
@@ -210,9 +201,8 @@ static void a_timeout_with_an_unread_answer_keeps_idle_connections(void **state)
     expect_no_new_connection();
 }
 
-static void a_silent_server_is_noticed_in_the_first_turn_after_a_delay(void **state)
+static void a_silent_server_is_noticed_in_the_first_turn_after_a_delay(void **)
 {
-    (void)state;
     open_world(0);
     start(0, "/held", PATIENCE_NS);
     client_reach(&client, &held, 1);
@@ -222,9 +212,8 @@ static void a_silent_server_is_noticed_in_the_first_turn_after_a_delay(void **st
     assert_int_equal(lane()->late_count, 1);
 }
 
-static void the_pauses_of_a_server_add_up(void **state)
+static void the_pauses_of_a_server_add_up(void **)
 {
-    (void)state;
     open_world(0);
     start(0, "/drip", PATIENCE_NS);
     turn_until_late(1);

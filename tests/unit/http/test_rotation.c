@@ -57,13 +57,12 @@ static int open_world(const struct kube_config *config)
     return 0;
 }
 
-static int with_a_file(void **state)
+static int with_a_file(void **)
 {
-    (void)state;
     return open_world(&(struct kube_config){ .token_file = token_file });
 }
 
-static int with_a_plugin(void **state)
+static int with_a_plugin(void **)
 {
     static char version[] = "client.authentication.k8s.io/v1", shell[] = "/bin/sh", option[] = "-c", owner[] = "user \"dev\"";
     static char script[] = "printf '{\"apiVersion\":\"%s\",\"kind\":\"ExecCredential\",\"status\":{\"token\":\"%s\"}}' $0 $(cat $1)";
@@ -74,13 +73,11 @@ static int with_a_plugin(void **state)
                                        .environment = environment,
                                        .mode = KUBE_EXEC_NEVER,
                                        .owner = owner };
-    (void)state;
     return open_world(&(struct kube_config){ .exec = &plugin });
 }
 
-static int close_world(void **state)
+static int close_world(void **)
 {
-    (void)state;
     client_close(&client);
     server_stop(&server);
     return unlink(token_file);
@@ -114,9 +111,8 @@ static void wait_until_the_plugin_may_run(void)
 }
 
 /* No request fails, so the service has no reason to pause. Only the requests in flight are repeated. */
-static void rotations_cost_no_connection_and_fail_no_request(void **state)
+static void rotations_cost_no_connection_and_fail_no_request(void **)
 {
-    (void)state;
     expect_all_served();
     for (int i = 0; i < HTTP_REJECTIONS_MAX; i++) {
         unsigned before = atomic_load(&server.requests);
@@ -128,9 +124,8 @@ static void rotations_cost_no_connection_and_fail_no_request(void **state)
     }
 }
 
-static void a_server_that_also_rejects_the_second_try_is_left(void **state)
+static void a_server_that_also_rejects_the_second_try_is_left(void **)
 {
-    (void)state;
     expect(1, 200);
     wait_until_the_plugin_may_run();
     atomic_store(&broken, 1);

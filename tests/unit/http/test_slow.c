@@ -40,11 +40,10 @@ static bool pass_on(struct server *s, int from, int to, int64_t late_ns)
 }
 
 /* A line to the TLS front on which all that the server sends is late, the handshake included. */
-static void serve_late(struct server *s, int fd, unsigned index)
+static void serve_late(struct server *s, int fd, unsigned)
 {
     int to = connect_to_front();
     bool open = true;
-    (void)index;
     while (open && !atomic_load(&s->stopping)) {
         struct pollfd both[] = { { .fd = fd, .events = POLLIN }, { .fd = to, .events = POLLIN } };
         (void)poll(both, 2, 10);
@@ -56,11 +55,10 @@ static void serve_late(struct server *s, int fd, unsigned index)
     close(to);
 }
 
-static void a_slow_handshake_leaves_time_for_the_answer(void **state)
+static void a_slow_handshake_leaves_time_for_the_answer(void **)
 {
-    (void)state;
     char address[64];
-    struct probe probe = { 0 };
+    struct probe probe = {};
     front_start(&front, "server", NULL, NULL);
     server_start(&server, serve_late);
     snprintf(address, sizeof address, "https://127.0.0.1:%u", (unsigned)server.port);
@@ -78,10 +76,9 @@ static void a_slow_handshake_leaves_time_for_the_answer(void **state)
 }
 
 /* Sends an answer byte by byte, which takes 3 s in all. */
-static void serve_bytes(struct server *s, int fd, unsigned index)
+static void serve_bytes(struct server *s, int fd, unsigned)
 {
     static const char answer[] = "HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\n{  }";
-    (void)index;
     if (!server_read(s, fd))
         return;
     for (size_t i = 0; i < sizeof answer - 1 && server_sleep(s, 70 * MS); i++)
@@ -98,10 +95,9 @@ static void start_plain(struct probe *probe, int64_t limit_ns, int64_t useful_ns
                  &(struct transport_request){ .method = "GET", .path = "/lock", .limit_ns = limit_ns, .useful_ns = useful_ns });
 }
 
-static void an_answer_may_come_byte_by_byte(void **state)
+static void an_answer_may_come_byte_by_byte(void **)
 {
-    (void)state;
-    struct probe probe = { 0 };
+    struct probe probe = {};
     int64_t began_ns = clock_now().boot_ns;
     start_plain(&probe, 2 * S, 60 * S);
     client_turn(&plain, &probe.answers, 1, 60 * S);
@@ -114,10 +110,9 @@ static void an_answer_may_come_byte_by_byte(void **state)
     server_stop(&server);
 }
 
-static void a_quick_answer_reports_no_progress(void **state)
+static void a_quick_answer_reports_no_progress(void **)
 {
-    (void)state;
-    struct probe probe = { 0 };
+    struct probe probe = {};
     memset(&plain, 0, sizeof plain);
     server_start(&server, serve_plainly);
     client_open(&plain, "127.0.0.1", server.port, NULL);
@@ -131,10 +126,9 @@ static void a_quick_answer_reports_no_progress(void **state)
     server_stop(&server);
 }
 
-static void but_only_while_it_is_useful(void **state)
+static void but_only_while_it_is_useful(void **)
 {
-    (void)state;
-    struct probe probe = { 0 };
+    struct probe probe = {};
     int64_t began_ns = clock_now().boot_ns;
     start_plain(&probe, 600 * MS, S);
     client_finish(&plain, &probe);
@@ -146,9 +140,8 @@ static void but_only_while_it_is_useful(void **state)
     server_stop(&server);
 }
 
-static int make_world(void **state)
+static int make_world(void **)
 {
-    (void)state;
     return tls_world_make(serve_plainly);
 }
 

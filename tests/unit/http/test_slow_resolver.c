@@ -43,10 +43,9 @@ static void open_by_name(void)
     client_open(&client, "localhost", server.port, NULL);
 }
 
-static void a_request_ends_in_time_while_its_name_is_being_asked_for(void **state)
+static void a_request_ends_in_time_while_its_name_is_being_asked_for(void **)
 {
-    (void)state;
-    struct probe probes[10], watch = { 0 };
+    struct probe probes[10], watch = {};
     memset(probes, 0, sizeof probes);
     unsigned asked = atomic_load(&slow_getaddrinfo_calls);
     open_by_name();
@@ -67,10 +66,9 @@ static void a_request_ends_in_time_while_its_name_is_being_asked_for(void **stat
     assert_int_equal(atomic_load(&slow_getaddrinfo_calls), asked + 1); /* one thread for all of them */
 }
 
-static void requests_may_be_cancelled_while_their_name_is_being_asked_for(void **state)
+static void requests_may_be_cancelled_while_their_name_is_being_asked_for(void **)
 {
-    (void)state;
-    struct probe a = { 0 }, b = { 0 };
+    struct probe a = {}, b = {};
     open_by_name();
     client_get(&client, &a, "/a", 5 * S);
     client_get(&client, &b, "/b", 100 * MS);
@@ -83,10 +81,9 @@ static void requests_may_be_cancelled_while_their_name_is_being_asked_for(void *
     probe_clear(&b);
 }
 
-static void freeing_does_not_wait_for_the_name(void **state)
+static void freeing_does_not_wait_for_the_name(void **)
 {
-    (void)state;
-    struct probe a = { 0 };
+    struct probe a = {};
     open_by_name();
     client_get(&client, &a, "/a", 60 * S);
     assert_false(client_turn(&client, &a.answers, 1, 50 * MS));
@@ -94,10 +91,9 @@ static void freeing_does_not_wait_for_the_name(void **state)
     assert_int_equal(a.answers, 0);
 }
 
-static void the_answer_is_used_when_it_comes_and_kept(void **state)
+static void the_answer_is_used_when_it_comes_and_kept(void **)
 {
-    (void)state;
-    struct probe probe = { 0 };
+    struct probe probe = {};
     open_by_name();
     client_get(&client, &probe, "/first", 30 * S);
     assert_true(client_turn(&client, &probe.answers, 1, 20 * S));
@@ -105,7 +101,7 @@ static void the_answer_is_used_when_it_comes_and_kept(void **state)
     assert_int_equal(probe.status, 200);
     probe_clear(&probe);
     for (int i = 0; i < 3; i++) { /* each on a new connection, and each at once */
-        struct probe next = { 0 };
+        struct probe next = {};
         struct transport_request request = { .method = "GET", .path = "/next", .limit_ns = S, .stream = true };
         client_start(&client, &next, &request);
         assert_true(client_turn(&client, &next.opens, 1, S));
@@ -116,10 +112,9 @@ static void the_answer_is_used_when_it_comes_and_kept(void **state)
 }
 
 /* The server has gone and the last good address with it: requests fail at once and ask for the name again, in the background. */
-static void a_refused_address_is_asked_for_again_without_waiting(void **state)
+static void a_refused_address_is_asked_for_again_without_waiting(void **)
 {
-    (void)state;
-    struct probe probe = { 0 };
+    struct probe probe = {};
     open_by_name();
     client_get(&client, &probe, "/first", 30 * S);
     assert_true(client_turn(&client, &probe.answers, 1, 20 * S));

@@ -10,10 +10,9 @@
 #include "newer_libcurl.h"
 #include "tls_world.h"
 
-static void a_server_is_trusted_by_its_authority(void **state)
+static void a_server_is_trusted_by_its_authority(void **)
 {
-    (void)state;
-    struct front front = { 0 };
+    struct front front = {};
     char inline_ca[5000];
     front_start(&front, "server", NULL, NULL);
     expect(&front, ", certificate-authority: ca.pem", "", TRANSPORT_ANSWERED, 200, NULL);
@@ -31,10 +30,9 @@ static void a_server_is_trusted_by_its_authority(void **state)
 }
 
 /* The machine trusts another authority, too. It must not pose as the server of a cluster that names its own, or as the proxy there. */
-static void an_authority_of_the_machine_does_not_count_beside_a_named_one(void **state)
+static void an_authority_of_the_machine_does_not_count_beside_a_named_one(void **)
 {
-    (void)state;
-    struct front front = { 0 };
+    struct front front = {};
     char machine[96], command[300], proxy[96];
     snprintf(machine, sizeof machine, "%s/machine", folder);
     snprintf(command, sizeof command, "cd '%s' && mkdir machine && cp stranger-ca.pem machine && openssl rehash machine", folder);
@@ -52,21 +50,20 @@ static void an_authority_of_the_machine_does_not_count_beside_a_named_one(void *
 }
 
 /* One client meets a server of the variable's authority, and then one of the machine's. */
-static void a_variable_adds_to_the_authorities_of_the_machine(void **state)
+static void a_variable_adds_to_the_authorities_of_the_machine(void **)
 {
-    (void)state;
     char machine[96], command[300], server[64];
     snprintf(machine, sizeof machine, "%s/store", folder);
     snprintf(command, sizeof command, "cd '%s' && mkdir store && cp stranger-ca.pem store && openssl rehash store", folder);
     assert_int_equal(system(command), 0);
     newer_libcurl_folder = machine;
-    struct front front = { 0 };
+    struct front front = {};
     front_start(&front, "server", NULL, NULL);
     snprintf(server, sizeof server, "https://127.0.0.1:%u", front.port);
     open_config(server, "", "");
     assert_true(asprintf(&config->ssl_cert_file, "%s/ca.pem", folder) > 0);
     for (int second = 0; second < 2; second++) {
-        struct probe probe = { 0 };
+        struct probe probe = {};
         if (second)
             front_start(&front, "stranger-server", NULL, NULL);
         client_get(&client, &probe, "/x", 10 * S);
@@ -79,10 +76,9 @@ static void a_variable_adds_to_the_authorities_of_the_machine(void **state)
     newer_libcurl_folder = NULL;
 }
 
-static void a_certificate_of_another_name_is_refused_unless_named(void **state)
+static void a_certificate_of_another_name_is_refused_unless_named(void **)
 {
-    (void)state;
-    struct front front = { 0 };
+    struct front front = {};
     char request[SERVER_REQUEST_MAX], host[64];
     front_start(&front, "other", NULL, NULL);
     expect(&front, ", certificate-authority: ca.pem", "", TRANSPORT_NOT_SENT, 0, "tls-server-name");
@@ -95,19 +91,17 @@ static void a_certificate_of_another_name_is_refused_unless_named(void **state)
     front_stop(&front);
 }
 
-static void an_expired_certificate_is_refused(void **state)
+static void an_expired_certificate_is_refused(void **)
 {
-    (void)state;
-    struct front front = { 0 };
+    struct front front = {};
     front_start(&front, "expired", NULL, NULL);
     expect(&front, ", certificate-authority: ca.pem", "", TRANSPORT_NOT_SENT, 0, "certificate has expired");
     front_stop(&front);
 }
 
-static void a_client_certificate_is_presented(void **state)
+static void a_client_certificate_is_presented(void **)
 {
-    (void)state;
-    struct front front = { 0 };
+    struct front front = {};
     char ca[128], user[10000];
     static const char trust[] = ", certificate-authority: ca.pem";
     snprintf(ca, sizeof ca, "%s/ca.pem", folder);
@@ -126,10 +120,9 @@ static void a_client_certificate_is_presented(void **state)
 }
 
 /* src/kube refuses such a key, but nothing else may stand between it and libcurl 7.88, which crashes without a password. */
-static void an_encrypted_key_does_not_crash(void **state)
+static void an_encrypted_key_does_not_crash(void **)
 {
-    (void)state;
-    struct front front = { 0 };
+    struct front front = {};
     char command[300], server[64], path[128];
     snprintf(command, sizeof command, "openssl pkcs8 -topk8 -v2 aes-256-cbc -passout pass:x -in '%s/client.key' -out '%s/locked.key'",
              folder, folder);
@@ -137,7 +130,7 @@ static void an_encrypted_key_does_not_crash(void **state)
     snprintf(path, sizeof path, "%s/locked.key", folder);
     front_start(&front, "server", NULL, NULL);
     snprintf(server, sizeof server, "https://127.0.0.1:%u", front.port);
-    struct probe probe = { 0 };
+    struct probe probe = {};
     load_config(server, ", certificate-authority: ca.pem", "client-certificate: client.pem, client-key: client.key");
     FILE *file = fopen(path, "r");
     free(config->client_key.data);
@@ -147,7 +140,7 @@ static void an_encrypted_key_does_not_crash(void **state)
     free(config->client_key_file);
     config->client_key_file = NULL;
     memset(&client, 0, sizeof client);
-    client_open_config(&client, config, &(struct http_options){ 0 });
+    client_open_config(&client, config, &(struct http_options){});
     client_get(&client, &probe, "/x", PATIENCE_NS);
     client_finish(&client, &probe);
     assert_int_equal(probe.outcome, TRANSPORT_NOT_SENT);
@@ -157,10 +150,9 @@ static void an_encrypted_key_does_not_crash(void **state)
     front_stop(&front);
 }
 
-static void an_encrypted_key_is_opened_by_its_passphrase(void **state)
+static void an_encrypted_key_is_opened_by_its_passphrase(void **)
 {
-    (void)state;
-    struct front front = { 0 };
+    struct front front = {};
     char command[300], ca[128];
     snprintf(command, sizeof command, "openssl pkcs8 -topk8 -v2 aes-256-cbc -passout pass:right -in '%s/client.key' -out '%s/locked.key'",
              folder, folder);
@@ -173,14 +165,13 @@ static void an_encrypted_key_is_opened_by_its_passphrase(void **state)
     overrides = (struct kube_overrides){ .key_passphrase = "wrong" };
     expect(&front, ", certificate-authority: ca.pem", "client-certificate: client.pem, client-key: locked.key", TRANSPORT_NOT_SENT, 0,
            "the client certificate or key");
-    overrides = (struct kube_overrides){ 0 };
+    overrides = (struct kube_overrides){};
     front_stop(&front);
 }
 
-static void name_and_password_are_sent_at_once(void **state)
+static void name_and_password_are_sent_at_once(void **)
 {
-    (void)state;
-    struct front front = { 0 };
+    struct front front = {};
     char request[SERVER_REQUEST_MAX];
     front_start(&front, "server", NULL, NULL);
     expect(&front, ", certificate-authority: ca.pem", "username: Aladdin, password: 'open sesame'", TRANSPORT_ANSWERED, 200, NULL);
@@ -191,7 +182,7 @@ static void name_and_password_are_sent_at_once(void **state)
     server_copy_last(&backend, request);
     assert_non_null(strstr(request, "\r\nAuthorization: Bearer t\r\n"));
     assert_null(strstr(request, "Basic"));
-    overrides = (struct kube_overrides){ 0 };
+    overrides = (struct kube_overrides){};
     front_stop(&front);
 }
 
@@ -225,10 +216,9 @@ static void alerting_server_start(struct front *server)
     server->port = (unsigned)atoi(strchr(at, ':') + 1);
 }
 
-static void a_rejected_client_certificate_is_told(void **state)
+static void a_rejected_client_certificate_is_told(void **)
 {
-    (void)state;
-    struct front server = { 0 };
+    struct front server = {};
     static const char trust[] = ", certificate-authority: ca.pem", words[] = "the server rejected the client certificate of context \"x\"";
     alerting_server_start(&server);
     expect(&server, trust, "client-certificate: client.pem, client-key: client.key", TRANSPORT_ANSWERED, 200, NULL);
@@ -238,16 +228,14 @@ static void a_rejected_client_certificate_is_told(void **state)
     front_stop(&server);
 }
 
-static void serve_a_broken_handshake(struct server *s, int fd, unsigned index)
+static void serve_a_broken_handshake(struct server *, int fd, unsigned)
 {
     char byte;
-    (void)s, (void)index;
     (void)!read(fd, &byte, 1); /* the rest is left unread, so that the connection ends with a reset */
 }
 
-static void a_broken_handshake_is_no_fault_of_a_certificate(void **state)
+static void a_broken_handshake_is_no_fault_of_a_certificate(void **)
 {
-    (void)state;
     struct server breaking;
     server_start(&breaking, serve_a_broken_handshake);
     expect(&(struct front){ .port = breaking.port }, ", certificate-authority: ca.pem",
@@ -255,10 +243,9 @@ static void a_broken_handshake_is_no_fault_of_a_certificate(void **state)
     server_stop(&breaking);
 }
 
-static void serve_by_path(struct server *s, int fd, unsigned index)
+static void serve_by_path(struct server *s, int fd, unsigned)
 {
     char request[SERVER_REQUEST_MAX];
-    (void)index;
     while (server_read_text(s, fd, request)) {
         if (strstr(request, "/never")) {
             server_wait_end(s, fd);
@@ -277,24 +264,23 @@ static void serve_by_path(struct server *s, int fd, unsigned index)
     }
 }
 
-static void connections_and_streams_work_as_without_tls(void **state)
+static void connections_and_streams_work_as_without_tls(void **)
 {
-    (void)state;
-    struct front front = { 0 };
+    struct front front = {};
     char server[64];
     front_start(&front, "server", NULL, NULL);
     snprintf(server, sizeof server, "https://127.0.0.1:%u", front.port);
     open_config(server, ", certificate-authority: ca.pem", "");
     unsigned before = atomic_load(&backend.connections), ended = atomic_load(&backend.ended);
     for (int i = 0; i < 10; i++) {
-        struct probe probe = { 0 };
+        struct probe probe = {};
         client_get(&client, &probe, "/x", PATIENCE_NS);
         client_finish(&client, &probe);
         assert_int_equal(probe.status, 200);
         probe_clear(&probe);
     }
     assert_int_equal(atomic_load(&backend.connections), before + 1);
-    struct probe watch = { 0 }, never = { 0 }, next = { 0 };
+    struct probe watch = {}, never = {}, next = {};
     client_watch(&client, &watch, "/watch", 3 * S, S);
     client_finish(&client, &watch);
     assert_string_equal(watch.data, "hellohellohello");
@@ -313,15 +299,14 @@ static void connections_and_streams_work_as_without_tls(void **state)
     front_stop(&front);
 }
 
-static void who_was_served_needs_no_client_certificate(void **state)
+static void who_was_served_needs_no_client_certificate(void **)
 {
-    (void)state;
-    struct front front = { 0 };
+    struct front front = {};
     char server[64];
     front_start(&front, "server", NULL, NULL);
     snprintf(server, sizeof server, "https://127.0.0.1:%u", front.port);
     for (int served = 0; served < 2; served++) {
-        struct probe probe = { 0 };
+        struct probe probe = {};
         open_config(server, ", certificate-authority: ca.pem", "");
         if (served) {
             client_get(&client, &probe, "/x", PATIENCE_NS);
@@ -339,12 +324,11 @@ static void who_was_served_needs_no_client_certificate(void **state)
     front_stop(&front);
 }
 
-static void speaking_past_each_other_is_told(void **state)
+static void speaking_past_each_other_is_told(void **)
 {
-    (void)state;
     struct front front = { .port = backend.port };
     char server[64];
-    struct probe probe = { 0 };
+    struct probe probe = {};
     expect_by(&front, "127.0.0.1", ", certificate-authority: ca.pem", "", TRANSPORT_NOT_SENT, 0, NULL); /* TLS to HTTP */
     front.port = 0;
     front_start(&front, "server", NULL, NULL);
@@ -358,9 +342,8 @@ static void speaking_past_each_other_is_told(void **state)
     front_stop(&front);
 }
 
-static int make_world(void **state)
+static int make_world(void **)
 {
-    (void)state;
     return tls_world_make(serve_by_path);
 }
 

@@ -16,10 +16,9 @@ static struct server server;
 static struct client client;
 static struct probe probe;
 
-static void serve_flood(struct server *s, int fd, unsigned index)
+static void serve_flood(struct server *s, int fd, unsigned)
 {
     static const char block[1 << 20];
-    (void)index;
     if (!server_read(s, fd))
         return;
 
@@ -35,9 +34,8 @@ static void open_world(server_fn *serve)
     client_open(&client, "127.0.0.1", server.port, NULL);
 }
 
-static int close_world(void **state)
+static int close_world(void **)
 {
-    (void)state;
     client_close(&client);
     server_stop(&server);
     probe_clear(&probe);
@@ -55,9 +53,8 @@ static void decode_slowly(struct probe *p)
 }
 
 /* As long as a turn lasts, no answer to a renewal is read, and the program's own loop stands still. */
-static void a_flooded_stream_ends_each_turn_and_loses_nothing(void **state)
+static void a_flooded_stream_ends_each_turn_and_loses_nothing(void **)
 {
-    (void)state;
     open_world(serve_flood);
     probe.then = decode_slowly;
     client_watch(&client, &probe, "/flood", PATIENCE_NS, 0);
@@ -71,9 +68,8 @@ static void a_flooded_stream_ends_each_turn_and_loses_nothing(void **state)
     assert_int_equal(received, FLOOD_SIZE);
 }
 
-static void a_request_leaves_in_its_first_turn(void **state)
+static void a_request_leaves_in_its_first_turn(void **)
 {
-    (void)state;
     open_world(serve_plainly);
     client_get(&client, &probe, "/connects", PATIENCE_NS);
     client_finish(&client, &probe);

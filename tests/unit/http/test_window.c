@@ -22,9 +22,8 @@ static struct window after_answers(int64_t took_ms, unsigned calls)
     return after(closed, 100, WINDOW_SERVED, (struct window_sample){ .took_ns = took_ms * NS_PER_MS, .calls = calls });
 }
 
-static void few_requests_or_quick_answers_change_nothing(void **state)
+static void few_requests_or_quick_answers_change_nothing(void **)
 {
-    (void)state;
     struct window few = after_answers(5000, WINDOW_LONG_QUEUE);
     assert_int_equal(few.extra, 0);
     assert_int_equal(window_reserve(&few), 0);
@@ -32,24 +31,21 @@ static void few_requests_or_quick_answers_change_nothing(void **state)
     assert_int_equal(after_answers(4, 1000).answer_ns, 0);
 }
 
-static void it_grows_by_one_for_each_answer_as_far_as_needed(void **state)
+static void it_grows_by_one_for_each_answer_as_far_as_needed(void **)
 {
-    (void)state;
     assert_int_equal(after(closed, 3, WINDOW_SERVED, slow).extra, 3);
     assert_int_equal(after_answers(500, 32).extra + HTTP_LOCK_CONNECTIONS_MAX, 16);
     assert_int_equal(after_answers(5000, WINDOW_LONG_QUEUE + 1).extra, WINDOW_EXTRA_MAX);
 }
 
-static void failures_narrow_it_and_never_open_it(void **state)
+static void failures_narrow_it_and_never_open_it(void **)
 {
-    (void)state;
     assert_int_equal(after(closed, 100, WINDOW_FAILED, slow).answer_ns, 0);
     assert_int_equal(after(after_answers(500, 256), 6, WINDOW_FAILED, slow).extra, 0);
 }
 
-static void it_closes_when_it_is_not_needed(void **state)
+static void it_closes_when_it_is_not_needed(void **)
 {
-    (void)state;
     struct window_sample quick = { .now_ns = WINDOW_KEEP_NS - 1, .took_ns = 50 * NS_PER_MS, .calls = 256 };
     struct window w = window_step(after_answers(500, 256), WINDOW_SERVED, quick);
     assert_int_equal(w.extra, WINDOW_EXTRA_MAX);
@@ -59,9 +55,8 @@ static void it_closes_when_it_is_not_needed(void **state)
     assert_int_equal(window_step(w, WINDOW_SERVED, quick).answer_ns, 0);
 }
 
-static void it_pauses_when_no_connection_opens(void **state)
+static void it_pauses_when_no_connection_opens(void **)
 {
-    (void)state;
     struct window w = window_step(after_answers(500, 256), WINDOW_UNCONNECTED, slow);
     struct window_sample later = slow;
     later.now_ns = WINDOW_PAUSE_NS - 1;
@@ -70,9 +65,8 @@ static void it_pauses_when_no_connection_opens(void **state)
     assert_int_equal(window_step(w, WINDOW_SERVED, later).extra, WINDOW_EXTRA_MAX);
 }
 
-static void only_answers_enlarge_the_reserve(void **state)
+static void only_answers_enlarge_the_reserve(void **)
 {
-    (void)state;
     struct window w = after_answers(500, 256);
     struct window_sample beside_hanging = slow;
     beside_hanging.hangs = true;

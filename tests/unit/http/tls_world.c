@@ -118,7 +118,7 @@ void open_config(const char *server, const char *cluster, const char *user)
 {
     load_config(server, cluster, user);
     memset(&client, 0, sizeof client);
-    client_open_config(&client, config, &(struct http_options){ 0 });
+    client_open_config(&client, config, &(struct http_options){});
 }
 
 void close_config(void)
@@ -131,7 +131,7 @@ void expect_by(const struct front *front, const char *host, const char *cluster,
                int status, const char *words)
 {
     char server[64];
-    struct probe probe = { 0 };
+    struct probe probe = {};
     snprintf(server, sizeof server, "https://%s:%u", host, front->port);
     open_config(server, cluster, user);
     client_get(&client, &probe, "/x", 3 * S);
@@ -178,9 +178,8 @@ int tls_world_make(server_fn *serve)
     return 0;
 }
 
-int tls_world_remove(void **state)
+int tls_world_remove(void **)
 {
-    (void)state;
     char command[128];
     server_stop(&backend);
     snprintf(command, sizeof command, "rm -rf '%s'", folder);

@@ -50,10 +50,9 @@ static void counted_free(void *block)
     free(block);
 }
 
-static void answer(void *user, struct httpd_connection *c, const struct httpd_request *request)
+static void answer(void *, struct httpd_connection *c, const struct httpd_request *request)
 {
     static char text[ANSWER_BYTES];
-    (void)user;
     server.requests++;
     server.body_bytes = request->body_bytes;
     snprintf(server.method, sizeof server.method, "%s", request->method);
@@ -64,11 +63,10 @@ static void answer(void *user, struct httpd_connection *c, const struct httpd_re
         httpd_reply(c, 200, "text/plain", NULL, text, sizeof text);
 }
 
-static int open_server(void **state)
+static int open_server(void **)
 {
     char error[256] = "";
     socklen_t size = sizeof server.address;
-    (void)state;
     server = (struct server){ .base = event_base_new() };
     int fd = httpd_socket("127.0.0.1:0", 64, error, sizeof error);
     assert_true(fd >= 0);
@@ -78,9 +76,8 @@ static int open_server(void **state)
     return 0;
 }
 
-static int close_server(void **state)
+static int close_server(void **)
 {
-    (void)state;
     httpd_close(server.http);
     httpd_free_base(server.base);
     return 0;
@@ -141,7 +138,7 @@ static size_t receive(int fd, size_t wanted, char start[256])
     return got;
 }
 
-static void a_body_is_refused_at_its_head(void **state)
+static void a_body_is_refused_at_its_head(void **)
 {
     static const char *const requests[] = {
         "POST / HTTP/1.1\r\nContent-Length: 1048576\r\n\r\n",
@@ -149,7 +146,6 @@ static void a_body_is_refused_at_its_head(void **state)
         "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n10000\r\n",
     };
     char start[256] = "";
-    (void)state;
     for (size_t i = 0; i < sizeof requests / sizeof requests[0]; i++) {
         int fd = connect_client();
         say(fd, requests[i]);
@@ -166,10 +162,9 @@ static void a_body_is_refused_at_its_head(void **state)
     }
 }
 
-static void a_get_may_have_a_small_body(void **state)
+static void a_get_may_have_a_small_body(void **)
 {
     char start[256] = "";
-    (void)state;
     int fd = connect_client();
     say(fd, "GET / HTTP/1.1\r\nContent-Length: 1024\r\n\r\n");
     assert_int_equal(server.requests, 0);
@@ -191,10 +186,9 @@ static void a_get_may_have_a_small_body(void **state)
     assert_int_equal(server.requests, 1);
 }
 
-static void a_body_is_taken_where_it_is_wanted(void **state)
+static void a_body_is_taken_where_it_is_wanted(void **)
 {
     char start[256] = "";
-    (void)state;
     httpd_take_bodies(server.http);
     int fd = connect_client();
     say(fd, "POST / HTTP/1.1\r\nContent-Length: 4\r\nExpect: 100-continue\r\n\r\n");
@@ -207,12 +201,11 @@ static void a_body_is_taken_where_it_is_wanted(void **state)
     close(fd);
 }
 
-static void a_client_is_owed_one_answer_at_a_time(void **state)
+static void a_client_is_owed_one_answer_at_a_time(void **)
 {
     enum { REQUESTS = 500 };
     static const char request[] = "GET / HTTP/1.1\r\n\r\n";
     char all[REQUESTS * sizeof request] = "", start[256] = "";
-    (void)state;
 
     int fd = connect_client();
     for (size_t i = 0; i < REQUESTS; i++)
@@ -229,11 +222,10 @@ static void a_client_is_owed_one_answer_at_a_time(void **state)
     close(fd);
 }
 
-static void a_new_client_takes_the_place_that_matters_least(void **state)
+static void a_new_client_takes_the_place_that_matters_least(void **)
 {
     char start[256] = "";
     int fds[CONNECTIONS];
-    (void)state;
 
     /* One waits for its answer, the others: one does not read it, one is to be closed and sends on, one sends half a request. */
     fds[0] = connect_client();
@@ -341,16 +333,14 @@ static int connect_and_wait(void)
     return fd;
 }
 
-static void a_full_input_rests_behind_unread_answers(void **state)
+static void a_full_input_rests_behind_unread_answers(void **)
 {
-    (void)state;
     int fd = connect_client();
     assert_all_are_answered(fd, fill_input(fd));
 }
 
-static void a_full_input_rests_behind_a_held_request(void **state)
+static void a_full_input_rests_behind_a_held_request(void **)
 {
-    (void)state;
     int fd = connect_and_wait();
     size_t sent = fill_input(fd);
     httpd_freeze(server.http, true);
@@ -362,9 +352,8 @@ static void a_full_input_rests_behind_a_held_request(void **state)
     assert_all_are_answered(fd, sent);
 }
 
-static void a_full_input_rests_behind_a_stream(void **state)
+static void a_full_input_rests_behind_a_stream(void **)
 {
-    (void)state;
     int fd = connect_and_wait();
     httpd_stream(server.held, "text/plain");
     size_t sent = fill_input(fd);
@@ -372,9 +361,8 @@ static void a_full_input_rests_behind_a_stream(void **state)
     assert_all_are_answered(fd, sent);
 }
 
-static void a_stream_ends_if_its_client_has_left_a_full_input(void **state)
+static void a_stream_ends_if_its_client_has_left_a_full_input(void **)
 {
-    (void)state;
     int fd = connect_and_wait();
     httpd_stream(server.held, "text/plain");
     fill_input(fd);
@@ -387,12 +375,11 @@ static void a_stream_ends_if_its_client_has_left_a_full_input(void **state)
     }
 }
 
-static void the_last_answer_waits_for_a_client_that_pauses(void **state)
+static void the_last_answer_waits_for_a_client_that_pauses(void **)
 {
     enum { LARGE_BYTES = 16 * 1024 * 1024, PAUSE_MS = 2500 };
     static char large[LARGE_BYTES];
     char start[256];
-    (void)state;
     int fd = connect_client();
     say(fd, "GET /wait HTTP/1.1\r\nConnection: close\r\n\r\n");
     httpd_reply(server.held, 200, "text/plain", NULL, large, sizeof large);

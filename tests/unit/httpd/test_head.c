@@ -17,10 +17,9 @@ static enum httpd_head_outcome parse(const char *text, struct httpd_head *head)
     return httpd_head_parse(copy, head);
 }
 
-static void heads(void **state)
+static void heads(void **)
 {
     static struct httpd_head head;
-    (void)state;
     assert_int_equal(parse("GET /a?b=c HTTP/1.1\r\nHost:  x \r\nX-Y:", &head), HTTPD_HEAD_OK);
     assert_string_equal(head.method, "GET");
     assert_string_equal(head.target, "/a?b=c");
@@ -49,11 +48,10 @@ static void heads(void **state)
             fail_msg("accepted: %s", bad[i]);
 }
 
-static void header_lines_are_limited(void **state)
+static void header_lines_are_limited(void **)
 {
     static struct httpd_head head;
     char text[4096] = "GET / HTTP/1.1";
-    (void)state;
     for (int i = 0; i < HTTPD_HEADERS_MAX; i++)
         strcat(text, "\r\nA: b");
     assert_int_equal(parse(text, &head), HTTPD_HEAD_OK);
@@ -70,10 +68,9 @@ static enum httpd_framing framing(const char *headers, size_t *ret_length)
     return httpd_head_framing(&head, ret_length);
 }
 
-static void bodies_are_framed(void **state)
+static void bodies_are_framed(void **)
 {
     size_t length;
-    (void)state;
     assert_int_equal(framing("", &length), HTTPD_FRAMING_NONE);
     assert_int_equal(framing("\r\ncontent-length: 12", &length), HTTPD_FRAMING_LENGTH);
     assert_int_equal(length, 12);

@@ -43,18 +43,16 @@ static void reads_repeated(const char *before, const char *piece, size_t count, 
     test_free(input);
 }
 
-static void types_stay(void **state)
+static void types_stay(void **)
 {
-    (void)state;
     passes("- 0644\n- on\n- 1e3\n- 123456789012345678901234567890\n- 2001-01-01\n- null\n- !!binary aGk=\n", NULL);
     passes("- \"0644\"\n- \"yes\"\n- \"1e3\"\n- \"1_000\"\n- \"2001-01-01\"\n- \"null\"\n- \"\"\n- \"a\\0b\"\n", NULL);
     passes("on: 1\n\"off\": 2\n\"<<\": |\n  a\n  b\n", NULL);
     passes("[!!str 5, ~, 'n']", "- \"5\"\n- null\n- \"n\"\n");
 }
 
-static void only_a_repeated_kind_is_rejected(void **state)
+static void only_a_repeated_kind_is_rejected(void **)
 {
-    (void)state;
     reads("kind: Service\nspec: {}\nkind: Deployment\n", "line 3 has a second `kind` in one document: put a line with ---");
     reads("a: 1\n---\nkind: Service\n\"kind\": Service\n", "line 4 has a second `kind`");
     passes("kind: Service\n---\nkind: Service\n", NULL);
@@ -62,16 +60,14 @@ static void only_a_repeated_kind_is_rejected(void **state)
     passes("<<: {kind: A}\nkind: B\n", "kind: B\n");
 }
 
-static void json_and_several_documents(void **state)
+static void json_and_several_documents(void **)
 {
-    (void)state;
     passes("{\"a\": \"no\",\n\t\"b\": 1.5} {\"c\": \"\\ud83d\\ude00\"}\n", "a: \"no\"\nb: 1.5\n---\nc: \"\\U0001F600\"\n");
     passes("{\"a\": 1}\n---\n# empty\n---\nb: 2\r\n", "a: 1\n---\nb: 2\n");
 }
 
-static void line_ends_are_kubectls(void **state)
+static void line_ends_are_kubectls(void **)
 {
-    (void)state;
     passes("a: |\n  b", "a: |\n  b\n");
     passes("a: |-\n  b", "a: b\n");
     passes("a: |+\r\n  b\r", "a: |\n  b\n");
@@ -79,11 +75,10 @@ static void line_ends_are_kubectls(void **state)
     passes("- \"a\\nb\\L\"\n- \"a\\nb\\P\"\n- \"a\\nb\\N\"\n", NULL);
 }
 
-static void utf16_is_decoded_or_rejected(void **state)
+static void utf16_is_decoded_or_rejected(void **)
 {
     static const uint16_t text[] = { 0xfeff, '|', '\n', ' ', 0xe9, 0xd83d, 0xde00 };
     char message[MESSAGE_MAX];
-    (void)state;
     json_t *documents = stream_read((const char *)text, sizeof text, message);
     assert_string_equal(json_string_value(json_array_get(documents, 0)), "\u00e9\U0001f600\n");
     json_decref(documents);
@@ -94,15 +89,13 @@ static void utf16_is_decoded_or_rejected(void **state)
     }
 }
 
-static void merges_are_kubectls(void **state)
+static void merges_are_kubectls(void **)
 {
-    (void)state;
     passes("- &m {a: 1}\n- {a: 0, <<: [*m, {a: 2, b: 2, c: 2}], c: 3}", "- a: 1\n- a: 1\n  b: 2\n  c: 3\n");
 }
 
-static void errors_name_the_place(void **state)
+static void errors_name_the_place(void **)
 {
-    (void)state;
     reads("a: 1\n\tb: 2", "line 2 is not YAML");
     reads("a:\n  \tb: 2", "line 2 has a tab: indent with spaces");
     reads("a:\xc2\xa0 1\nb: 2", "line 1 has a no-break space");
@@ -116,9 +109,8 @@ static void errors_name_the_place(void **state)
     reads("<<: 1", "no mapping");
 }
 
-static void limits(void **state)
+static void limits(void **)
 {
-    (void)state;
     reads_repeated("", "- ", YAML_DEPTH_MAX - 1, "a", NULL);
     reads_repeated("", "- ", YAML_DEPTH_MAX, "a", "levels");
     reads_repeated("- &a [b]\n", "- ", YAML_DEPTH_MAX - 1, "*a", "levels");

@@ -53,9 +53,8 @@ static bool writes_data(void)
         assert_int_equal(writes_data(), writes);                                                                                           \
     } while (0)
 
-static void a_writable_persistent_volume_holds_data(void **state)
+static void a_writable_persistent_volume_holds_data(void **)
 {
-    (void)state;
     EXPECT_DATA(true, .container = MOUNT);
     EXPECT_DATA(true, .container = MOUNT, .volume = "persistentVolumeClaim: {claimName: data, readOnly: false}");
     EXPECT_DATA(true, .container = MOUNT, .volume = "nfs: {server: files, path: /}");
@@ -65,9 +64,8 @@ static void a_writable_persistent_volume_holds_data(void **state)
     EXPECT_DATA(true, .container = "volumeMounts: [{name: v, mountPath: /a, readOnly: true}, {name: v, mountPath: /b, readOnly: false}]");
 }
 
-static void other_volumes_hold_none(void **state)
+static void other_volumes_hold_none(void **)
 {
-    (void)state;
     static const char *const sources[] = { "",
                                            "emptyDir: {}",
                                            "ephemeral: {volumeClaimTemplate: {}}",
@@ -87,9 +85,8 @@ static void other_volumes_hold_none(void **state)
     EXPECT_DATA(false, .pod = "containers: [*c, {name: other, " MOUNT "}]");
 }
 
-static void a_claim_template_replaces_a_volume(void **state)
+static void a_claim_template_replaces_a_volume(void **)
 {
-    (void)state;
     plan_example((struct example){ .container = MOUNT, .volume = "emptyDir: {}" });
     assert_false(writes_data());
     tree_set(last.workload, "spec.volumeClaimTemplates", json_pack("[{s{ss}}]", "metadata", "name", "v"));

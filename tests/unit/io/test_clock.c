@@ -7,9 +7,8 @@
 
 #include "io/clock.h"
 
-static void readings_never_go_back(void **state)
+static void readings_never_go_back(void **)
 {
-    (void)state;
     leasehold_time before = clock_now();
     for (int i = 0; i < 1000; i++) {
         leasehold_time now = clock_now();

@@ -28,9 +28,8 @@ static uint64_t before[LOCAL_LOCK_PREDECESSORS];
 static enum local_lock_work place; /* what claims() says of the work */
 static pid_t work;                 /* outlives the candidate that started it; 0: none */
 
-static int open_folder(void **state)
+static int open_folder(void **)
 {
-    (void)state;
     snprintf(folder, sizeof folder, "/tmp/leasehold-local-lock-XXXXXX");
     if (!mkdtemp(folder))
         return -1;
@@ -39,9 +38,8 @@ static int open_folder(void **state)
     return 0;
 }
 
-static int remove_folder(void **state)
+static int remove_folder(void **)
 {
-    (void)state;
     if (work > 0)
         kill(work, SIGKILL);
     work = 0;
@@ -89,16 +87,14 @@ static void lives(uint64_t nonce)
     close(fd);
 }
 
-static void first_process_has_no_predecessor(void **state)
+static void first_process_has_no_predecessor(void **)
 {
-    (void)state;
     lives(0x10000);
     assert_int_equal(before[0], 0);
 }
 
-static void next_one_learns_who_was_before_the_newest_first(void **state)
+static void next_one_learns_who_was_before_the_newest_first(void **)
 {
-    (void)state;
     for (uint64_t i = 1; i <= 6; i++)
         lives(i << 16);
     for (uint64_t i = 0; i < LOCAL_LOCK_PREDECESSORS; i++)
@@ -109,9 +105,8 @@ static void next_one_learns_who_was_before_the_newest_first(void **state)
 }
 
 /* A worker of another user inherits the descriptor, and could name a predecessor of its choice. */
-static void the_inherited_descriptor_cannot_write(void **state)
+static void the_inherited_descriptor_cannot_write(void **)
 {
-    (void)state;
     lives(7);
     int fd = take(path);
     assert_true(fd > 2);
@@ -122,9 +117,8 @@ static void the_inherited_descriptor_cannot_write(void **state)
     close(fd);
 }
 
-static void held_by_a_process_it_is_not_taken(void **state)
+static void held_by_a_process_it_is_not_taken(void **)
 {
-    (void)state;
     int fd = take(path);
     assert_true(fd >= 0);
     assert_int_equal(take(path), 0);
@@ -136,9 +130,8 @@ static void held_by_a_process_it_is_not_taken(void **state)
 }
 
 /* What the candidate has started is its work: it lives on after the candidate, without another descriptor of ours. */
-static void held_by_work_that_outlives_its_candidate_it_is_not_taken(void **state)
+static void held_by_work_that_outlives_its_candidate_it_is_not_taken(void **)
 {
-    (void)state;
     int told[2];
     char byte;
     assert_int_equal(pipe(told), 0);
@@ -171,9 +164,8 @@ static void held_by_work_that_outlives_its_candidate_it_is_not_taken(void **stat
     close(fd);
 }
 
-static void descriptor_that_is_locked_already_is_taken_as_it_is(void **state)
+static void descriptor_that_is_locked_already_is_taken_as_it_is(void **)
 {
-    (void)state;
     char text[32];
     int fd = take(path);
     snprintf(text, sizeof text, "fd:%d", fd);
@@ -186,9 +178,8 @@ static void descriptor_that_is_locked_already_is_taken_as_it_is(void **state)
     close(fd);
 }
 
-static void text_of_another_file_names_nobody(void **state)
+static void text_of_another_file_names_nobody(void **)
 {
-    (void)state;
     char command[512];
     lives(0x50000);
     snprintf(command, sizeof command, "cp %s %s && mv %s %s", path, copy, copy, path);
@@ -200,9 +191,8 @@ static void text_of_another_file_names_nobody(void **state)
 }
 
 /* flock(2) sees one open file, whoever uses it. */
-static void who_shares_the_open_file_with_one_who_lives_learns_nothing(void **state)
+static void who_shares_the_open_file_with_one_who_lives_learns_nothing(void **)
 {
-    (void)state;
     lives(0x10000);
     int fd = take(path);
     assert_int_equal(local_lock_claim(fd, 0x20000, LOCAL_LOCK_WORK_BELOW, before), 0);
@@ -215,9 +205,8 @@ static void who_shares_the_open_file_with_one_who_lives_learns_nothing(void **st
 }
 
 /* As a copy on another disk, or after the machine was started anew. */
-static void a_copy_with_the_same_inode_names_nobody(void **state)
+static void a_copy_with_the_same_inode_names_nobody(void **)
 {
-    (void)state;
     static const char *const lines[] = { "boot ", "file " };
     for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
         char text[512] = "";
@@ -237,9 +226,8 @@ static void a_copy_with_the_same_inode_names_nobody(void **state)
 }
 
 /* An earlier version writes it. */
-static void line_with_the_uuid_of_the_machine_is_ignored(void **state)
+static void line_with_the_uuid_of_the_machine_is_ignored(void **)
 {
-    (void)state;
     lives(0x10000);
     FILE *file = fopen(path, "a");
     assert_non_null(file);
@@ -249,9 +237,8 @@ static void line_with_the_uuid_of_the_machine_is_ignored(void **state)
     assert_int_equal(before[0], 0x10000);
 }
 
-static void garbage_names_nobody_and_is_replaced(void **state)
+static void garbage_names_nobody_and_is_replaced(void **)
 {
-    (void)state;
     static const char *const texts[] = { "", "leasehold local lock 2\nnonce 0000000000050000\n", "leasehold local lock 1\n", "\n\n\n" };
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
         FILE *file = fopen(path, "w");
@@ -284,9 +271,8 @@ static void garbage_names_nobody_and_is_replaced(void **state)
     }
 }
 
-static void what_is_no_lock_is_refused(void **state)
+static void what_is_no_lock_is_refused(void **)
 {
-    (void)state;
     char text[128];
     assert_int_equal(take(folder), LEASEHOLD_ERR_SYSTEM);
     snprintf(text, sizeof text, "%s/none/g.lock", folder);
@@ -303,10 +289,9 @@ static void what_is_no_lock_is_refused(void **state)
 }
 
 /* It could change the nonces at any time. */
-static void file_of_another_user_in_a_shared_folder_is_refused(void **state)
+static void file_of_another_user_in_a_shared_folder_is_refused(void **)
 {
     enum { STRANGER = 65534 };
-    (void)state;
     if (geteuid() != 0)
         skip_forced("needs root");
     lives(1);
@@ -317,9 +302,8 @@ static void file_of_another_user_in_a_shared_folder_is_refused(void **state)
     assert_non_null(strstr(sentence, "belongs to another user"));
 }
 
-static void full_disk_leaves_the_predecessors_and_says_so(void **state)
+static void full_disk_leaves_the_predecessors_and_says_so(void **)
 {
-    (void)state;
     struct rlimit old, full;
     lives(0x10000);
     int fd = take(path);
@@ -367,9 +351,8 @@ static void ends(pid_t pid)
     assert_int_equal(status, 0);
 }
 
-static void held_lock_is_not_free_and_a_free_one_names_who_ended(void **state)
+static void held_lock_is_not_free_and_a_free_one_names_who_ended(void **)
 {
-    (void)state;
     lives(0x10000);
     int fd = take(path);
     assert_int_equal(claims(fd, 0x20000), 0);
@@ -386,9 +369,8 @@ static void held_lock_is_not_free_and_a_free_one_names_who_ended(void **state)
 }
 
 /* The descriptor may be the program's own, and the program may close it by mistake. */
-static void process_that_has_closed_its_lock_is_not_dead(void **state)
+static void process_that_has_closed_its_lock_is_not_dead(void **)
 {
-    (void)state;
     int fd = take(path);
     assert_int_equal(local_lock_claim(fd, 0x20000, LOCAL_LOCK_WORK_BELOW, before), 0);
     close(fd);
@@ -408,9 +390,8 @@ static void hold_for_a_moment(int told)
     usleep(100000);
 }
 
-static void who_waits_for_it_learns_of_its_end(void **state)
+static void who_waits_for_it_learns_of_its_end(void **)
 {
-    (void)state;
     assert_int_equal(pipe(may_end), 0);
     pid_t pid = starts(hold_for_a_moment);
     assert_int_equal(look(false), 0);
@@ -423,16 +404,14 @@ static void who_waits_for_it_learns_of_its_end(void **state)
 
 static volatile sig_atomic_t reader_fd;
 
-static void stop_reading(int number)
+static void stop_reading(int)
 {
-    (void)number;
     close(reader_fd);
 }
 
 /* The reader is in this process: another one might not get the processor in the short time that a candidate waits. */
-static void candidate_is_not_turned_away_by_a_reader(void **state)
+static void candidate_is_not_turned_away_by_a_reader(void **)
 {
-    (void)state;
     lives(0x10000);
     reader_fd = open(path, O_RDONLY);
     assert_int_equal(flock(reader_fd, LOCK_SH), 0);
@@ -443,9 +422,8 @@ static void candidate_is_not_turned_away_by_a_reader(void **state)
     close(fd);
 }
 
-static void who_ends_with_pid_1_is_known_of_each(void **state)
+static void who_ends_with_pid_1_is_known_of_each(void **)
 {
-    (void)state;
     for (uint64_t i = 1; i <= 6; i++) {
         place = i == 1 || i == 4 || i == 5 ? LOCAL_LOCK_WORK_ENDS_WITH_INIT : LOCAL_LOCK_WORK_BELOW;
         lives(i << 16);
@@ -466,9 +444,8 @@ static void who_ends_with_pid_1_is_known_of_each(void **state)
 }
 
 /* Programs in other containers go on working when their sidecar has ended. They rely on the next sidecar. */
-static void whose_work_is_elsewhere_is_known_to_its_like_only(void **state)
+static void whose_work_is_elsewhere_is_known_to_its_like_only(void **)
 {
-    (void)state;
     place = LOCAL_LOCK_WORK_ELSEWHERE;
     lives(0x10000);
     assert_int_equal(look(false), 1);
@@ -488,9 +465,8 @@ static void claim_soon(int told)
     (void)!local_lock_claim(fd, before[0] + 0x10000, LOCAL_LOCK_WORK_BELOW, before);
 }
 
-static void claims_are_seen_as_they_come(void **state)
+static void claims_are_seen_as_they_come(void **)
 {
-    (void)state;
     before[0] = 0;
     for (uint64_t known = 0; known < 0x40000; known += 0x10000) { /* the first one creates the file */
         before[0] = known;
@@ -503,9 +479,8 @@ static void claims_are_seen_as_they_come(void **state)
     local_lock_await_claim(path, 0x10000); /* at once: it is another one already */
 }
 
-static void look_says_what_is_missing(void **state)
+static void look_says_what_is_missing(void **)
 {
-    (void)state;
     assert_int_equal(look(false), LEASEHOLD_ERR_SYSTEM);
     assert_int_equal(errno, ENOENT);
     assert_non_null(strstr(sentence, "no candidate"));

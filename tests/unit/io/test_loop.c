@@ -47,15 +47,13 @@ static bool readable(struct loop *loop, int timeout_ms)
     return poll(&p, 1, timeout_ms) == 1;
 }
 
-static void on_timer(void *user, leasehold_time now)
+static void on_timer(void *user, leasehold_time)
 {
-    (void)now;
     say(user);
 }
 
-static void on_fd(void *user, uint32_t events, leasehold_time now)
+static void on_fd(void *user, uint32_t events, leasehold_time)
 {
-    (void)now;
     assert_true((events & EPOLLIN) != 0);
     say(user);
 }
@@ -131,9 +129,8 @@ static void a_timer_set_at_the_end_of_a_turn_runs_in_the_same_dispatch(void **st
     assert_false(readable(pair.loop, 20));
 }
 
-static void on_timer_count(void *user, leasehold_time now)
+static void on_timer_count(void *user, leasehold_time)
 {
-    (void)now;
     (*(int *)user)++;
 }
 
@@ -155,11 +152,9 @@ static void a_turn_that_never_ends_is_cut_at_the_limit_of_timers(void **state)
     loop_timer_set(pair.loop, &pair.timer, LEASEHOLD_NEVER);
 }
 
-static void on_fd_removes_both(void *user, uint32_t events, leasehold_time now)
+static void on_fd_removes_both(void *user, uint32_t, leasehold_time)
 {
     struct pair *pair = user;
-    (void)events;
-    (void)now;
     say("one");
     pair->watches[0] = loop_watch_free(pair->loop, pair->watches[0]);
     pair->watches[1] = loop_watch_free(pair->loop, pair->watches[1]);

@@ -16,9 +16,8 @@
 #include "io/local_lock.h"
 #include "io/loop.h"
 
-static void a_sleep_counts_on_one_clock_alone(void **state)
+static void a_sleep_counts_on_one_clock_alone(void **)
 {
-    (void)state;
     leasehold_time before = clock_now();
     machine_sleeps(MACHINE_HOUR_NS);
     leasehold_time after = clock_now();
@@ -26,15 +25,13 @@ static void a_sleep_counts_on_one_clock_alone(void **state)
     assert_true(after.raw_ns - before.raw_ns < MACHINE_HOUR_NS);
 }
 
-static void count(void *user, leasehold_time now)
+static void count(void *user, leasehold_time)
 {
-    (void)now;
     ++*(int *)user;
 }
 
-static void a_loop_wakes_for_what_became_due_in_a_sleep(void **state)
+static void a_loop_wakes_for_what_became_due_in_a_sleep(void **)
 {
-    (void)state;
     struct loop *loop;
     struct loop_timer timer;
     int ran = 0;
@@ -75,9 +72,8 @@ static uint64_t finds(const char *path, uint64_t own)
 
 /* Processes of before have ended with the machine. But the file may be on the disk of another machine, or a copy of one, and there the
  * processes live. That machine can even have the same UUID in its firmware. */
-static void a_local_lock_from_before_a_start_proves_nothing(void **state)
+static void a_local_lock_from_before_a_start_proves_nothing(void **)
 {
-    (void)state;
     char folder[] = "/tmp/leasehold-machine-XXXXXX", path[64];
     assert_non_null(mkdtemp(folder));
     snprintf(path, sizeof path, "%s/g.lock", folder);

@@ -25,26 +25,23 @@ static void write_key(char path[64], const char *text)
     close(fd);
 }
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-    (void)state;
     write_key(key, "0123456789abcdef\n");
     write_key(other_key, "0123456789abcdeF\n");
     return loop_new(&loop);
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-    (void)state;
     unlink(key);
     unlink(other_key);
     loop = loop_free(loop);
     return 0;
 }
 
-static void hear(void *user, const char *from, const char *text, size_t size)
+static void hear(void *, const char *from, const char *text, size_t size)
 {
-    (void)user;
     snprintf(heard, sizeof heard, "%.*s", (int)size, text);
     snprintf(heard_from, sizeof heard_from, "%s", from);
 }
@@ -84,9 +81,8 @@ static void turn(void)
     assert_int_equal(loop_dispatch(loop), 0);
 }
 
-static void test_a_message_arrives_with_its_address(void **state)
+static void test_a_message_arrives_with_its_address(void **)
 {
-    (void)state;
     static const char *const servers[] = { "http://127.0.0.1:6443", "https://localhost", "https://[::1]:6443/prefix" };
     for (size_t i = 0; i < sizeof servers / sizeof *servers; i++) {
         struct peer *a = opened("", servers[i], key), *b = opened("", servers[i], key);
@@ -99,9 +95,8 @@ static void test_a_message_arrives_with_its_address(void **state)
     }
 }
 
-static void test_a_wildcard_is_never_the_address(void **state)
+static void test_a_wildcard_is_never_the_address(void **)
 {
-    (void)state;
     static const char *const wildcards[] = { "", ":0", "0.0.0.0:0", "0:0", "[::]:0", "[0::0]:0", "[::ffff:0.0.0.0]:0" };
     for (size_t i = 0; i < sizeof wildcards / sizeof *wildcards; i++) {
         struct peer *by_number = opened(wildcards[i], "http://127.0.0.1", key), *by_name = opened(wildcards[i], "https://api.invalid", key);
@@ -114,9 +109,8 @@ static void test_a_wildcard_is_never_the_address(void **state)
     }
 }
 
-static void test_a_port_in_use_is_tried_again(void **state)
+static void test_a_port_in_use_is_tried_again(void **)
 {
-    (void)state;
     struct peer *a = opened("127.0.0.1:0", "", key), *b = opened(strchr(peer_address(a), ':'), "https://api.invalid", key);
     assert_int_equal(peer_locate(b, "127.0.0.1", sentence), LEASEHOLD_ERR_SYSTEM);
     assert_non_null(strstr(sentence, peer_address(a)));
@@ -125,9 +119,8 @@ static void test_a_port_in_use_is_tried_again(void **state)
     peer_close(b);
 }
 
-static void test_only_the_key_signs(void **state)
+static void test_only_the_key_signs(void **)
 {
-    (void)state;
     struct peer *a = opened("127.0.0.1:0", "", key), *b = opened("127.0.0.1:0", "", other_key);
     peer_send(b, peer_address(a), "hello", 5);
     peer_send(a, "nowhere", "hello", 5);
@@ -137,9 +130,8 @@ static void test_only_the_key_signs(void **state)
     peer_close(b);
 }
 
-static void test_without_a_key_file_each_message_has_its_key(void **state)
+static void test_without_a_key_file_each_message_has_its_key(void **)
 {
-    (void)state;
     char ours[] = "a key from a lock", theirs[] = "fedcba9876543210";
     struct peer *a = opened_optional("127.0.0.1:0", "", ours), *b = opened_optional("127.0.0.1:0", "", ours);
     struct peer *stranger = opened_optional("127.0.0.1:0", "", theirs), *with_file = opened("127.0.0.1:0", "", key);
@@ -159,9 +151,8 @@ static void test_without_a_key_file_each_message_has_its_key(void **state)
     peer_close(with_file);
 }
 
-static void test_an_optional_port_that_is_taken_is_replaced(void **state)
+static void test_an_optional_port_that_is_taken_is_replaced(void **)
 {
-    (void)state;
     struct peer *a = opened("127.0.0.1:0", "", key);
     const char *taken = strchr(peer_address(a), ':');
     struct peer *by_number = opened_optional(taken, "http://127.0.0.1", NULL),
@@ -174,9 +165,8 @@ static void test_an_optional_port_that_is_taken_is_replaced(void **state)
     peer_close(by_name);
 }
 
-static void test_wrong_settings_are_explained(void **state)
+static void test_wrong_settings_are_explained(void **)
 {
-    (void)state;
     struct peer *p;
     char short_key[64];
     write_key(short_key, "0123456789abcde\n");
@@ -190,9 +180,8 @@ static void test_wrong_settings_are_explained(void **state)
 }
 
 /* RFC 4231, cases 2 and 6. */
-static void test_signatures_are_those_of_the_standard(void **state)
+static void test_signatures_are_those_of_the_standard(void **)
 {
-    (void)state;
     uint8_t long_key[131], mac[HMAC_SIZE];
     static const uint8_t second[] = { 0x5b, 0xdc, 0xc1, 0x46 }, sixth[] = { 0x60, 0xe4, 0x31, 0x59 };
     hmac_sha256("Jefe", 4, "what do ya want for nothing?", 28, mac);

@@ -19,39 +19,34 @@ static int type; /* 0: the call fails */
 
 int __wrap_fstatfs(int fd, struct statfs *ret);
 
-int __wrap_fstatfs(int fd, struct statfs *ret)
+int __wrap_fstatfs(int, struct statfs *ret)
 {
-    (void)fd;
     *ret = (struct statfs){ .f_type = type };
     return type ? 0 : -1;
 }
 
-static int create_file(void **state)
+static int create_file(void **)
 {
-    (void)state;
     int fd = mkstemp(path);
     return fd < 0 ? -1 : close(fd);
 }
 
-static int remove_file(void **state)
+static int remove_file(void **)
 {
-    (void)state;
     return unlink(path);
 }
 
-static void a_local_file_system_is_accepted(void **state)
+static void a_local_file_system_is_accepted(void **)
 {
     int fd;
-    (void)state;
     type = TMPFS_MAGIC;
     assert_int_equal(local_lock_take(path, &fd, message), 1);
     close(fd);
 }
 
-static void candidate_and_releaser_reject_a_remote_or_unknown_one(void **state)
+static void candidate_and_releaser_reject_a_remote_or_unknown_one(void **)
 {
     static const int types[] = { NFS_SUPER_MAGIC, (int)CIFS_SUPER_MAGIC, FUSE_SUPER_MAGIC, CEPH_SUPER_MAGIC, 0 };
-    (void)state;
     for (size_t i = 0; i < sizeof types / sizeof *types; i++) {
         struct local_lock_claims found;
         int fd;

@@ -31,10 +31,9 @@ struct told {
 
 static struct loop *loop;
 
-static void on_result(void *user, const struct subprocess_result *result, leasehold_time now)
+static void on_result(void *user, const struct subprocess_result *result, leasehold_time)
 {
     struct told *told = user;
-    (void)now;
     told->count++;
     told->end = result->end;
     told->code = result->code;
@@ -44,15 +43,13 @@ static void on_result(void *user, const struct subprocess_result *result, leaseh
     snprintf(told->complaint, sizeof told->complaint, "%s", result->complaint);
 }
 
-static int open_loop(void **state)
+static int open_loop(void **)
 {
-    (void)state;
     return loop_new(&loop);
 }
 
-static int close_loop(void **state)
+static int close_loop(void **)
 {
-    (void)state;
     loop = loop_free(loop);
     return 0;
 }
@@ -65,7 +62,7 @@ static struct subprocess *start_sh(const char *script, int64_t limit_ns, size_t 
         .command = "sh", .arguments = arguments, .environment = environment, .more = "MORE=told", .output_max = most, .limit_ns = limit_ns
     };
     struct subprocess *plugin;
-    *told = (struct told){ 0 };
+    *told = (struct told){};
     if (subprocess_start(loop, &command, on_result, told, &plugin) != 0)
         fail_msg("cannot start: %s", strerror(errno));
     return plugin;
@@ -100,9 +97,8 @@ static void check(const char *script, enum subprocess_end end, int code, const c
     free(told.output);
 }
 
-static void output_exit_code_and_complaint_are_told(void **state)
+static void output_exit_code_and_complaint_are_told(void **)
 {
-    (void)state;
     check("echo hello", SUBPROCESS_EXITED, 0, "hello\n", "");
     check("printf a; sleep 0.1; printf b", SUBPROCESS_EXITED, 0, "ab", "");
     check("echo no >&2; echo '  log in first ' >&2; echo >&2; exit 3", SUBPROCESS_EXITED, 3, "", "log in first");
@@ -114,9 +110,8 @@ static void output_exit_code_and_complaint_are_told(void **state)
     check("exec >&-; sleep 0.2; exit 4", SUBPROCESS_EXITED, 4, "", ""); /* its pipe ends before it does */
 }
 
-static void it_has_nothing_of_ours_but_the_environment(void **state)
+static void it_has_nothing_of_ours_but_the_environment(void **)
 {
-    (void)state;
     setenv("LEASEHOLD_TEST_KEPT", "kept", 1);
     check("echo \"$LEASEHOLD_TEST_KEPT,$OWN,$MORE\"", SUBPROCESS_EXITED, 0, "kept,a b,told\n", "");
     check("cat; echo end", SUBPROCESS_EXITED, 0, "end\n", ""); /* reads stdin: there is none */
@@ -137,9 +132,8 @@ static void it_has_nothing_of_ours_but_the_environment(void **state)
     check("read -r pid name state parent group more </proc/$$/stat; [ $pid = $group ] && echo own", SUBPROCESS_EXITED, 0, "own\n", "");
 }
 
-static void output_has_a_limit(void **state)
+static void output_has_a_limit(void **)
 {
-    (void)state;
     struct told told = run("head -c 100000 /dev/zero | tr '\\0' x", 60 * S, 100000);
     assert_int_equal(told.end, SUBPROCESS_EXITED);
     assert_int_equal(told.size, 100000);
@@ -181,9 +175,8 @@ static bool dies(const char *path)
     return !lives(path);
 }
 
-static void one_that_takes_too_long_is_killed_with_its_group(void **state)
+static void one_that_takes_too_long_is_killed_with_its_group(void **)
 {
-    (void)state;
     char folder[] = "/tmp/leasehold-plugin-XXXXXX", script[256], own[64], others[64];
     assert_non_null(mkdtemp(folder));
     snprintf(own, sizeof own, "%s/own", folder);
@@ -214,17 +207,15 @@ static void one_that_takes_too_long_is_killed_with_its_group(void **state)
     rmdir(folder);
 }
 
-static void a_child_that_keeps_the_pipe_holds_nothing_up(void **state)
+static void a_child_that_keeps_the_pipe_holds_nothing_up(void **)
 {
-    (void)state;
     leasehold_time begin = clock_now();
     check("sleep 50 & echo done", SUBPROCESS_EXITED, 0, "done\n", "");
     assert_true(clock_now().boot_ns - begin.boot_ns < 40 * S);
 }
 
-static void a_host_may_reap_our_children(void **state)
+static void a_host_may_reap_our_children(void **)
 {
-    (void)state;
     signal(SIGCHLD, SIG_IGN);
     check("echo hello; exit 1", SUBPROCESS_REAPED, 0, "hello\n", "");
     check("sleep 0.2; echo later", SUBPROCESS_REAPED, 0, "later\n", "");
@@ -241,9 +232,8 @@ static void a_host_may_reap_our_children(void **state)
 }
 
 /* The numbers of one that was reaped may be anybody's: of this test's own process here. */
-static void nobody_else_is_killed(void **state)
+static void nobody_else_is_killed(void **)
 {
-    (void)state;
     struct subprocess_child child = { .pid = getpid(), .pid_fd = -1, .out_fd = -1, .err_fd = -1 };
     enum subprocess_end end;
     int code;
@@ -251,16 +241,15 @@ static void nobody_else_is_killed(void **state)
     assert_int_equal(subprocess_reap(&child, &end, &code), SUBPROCESS_UNKNOWN);
 }
 
-static void programs_are_found_in_absolute_folders_of_path(void **state)
+static void programs_are_found_in_absolute_folders_of_path(void **)
 {
-    (void)state;
     char *const nothing[] = { NULL };
     struct subprocess_command command = {
         .command = "no-such-program-anywhere", .arguments = nothing, .environment = nothing, .limit_ns = S
     };
     struct subprocess *plugin = NULL;
     char *old = strdup(getenv("PATH"));
-    struct told told = { 0 };
+    struct told told = {};
     assert_true(subprocess_start(loop, &command, on_result, &told, &plugin) < 0);
     assert_int_equal(errno, ENOENT);
     command.command = "/tmp";

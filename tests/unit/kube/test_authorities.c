@@ -40,9 +40,8 @@ static void expect(const char *cluster, const char *file, const char *folders, c
     kube_config_free(config);
 }
 
-static void whole_certificates_are_added_once(void **state)
+static void whole_certificates_are_added_once(void **)
 {
-    (void)state;
     assert_int_equal(mkdir(in_folder("certs"), 0700), 0);
     expect("", "", "certs", "", "certs in SSL_CERT_DIR has no readable file with a PEM certificate");
     put("file", "a comment\n" KEY BEGIN "MIIAAg==" END BEGIN "?" END BEGIN "MII\n" ONE BEGIN "MIIA");
@@ -56,16 +55,14 @@ static void whole_certificates_are_added_once(void **state)
     expect("", "certs/key", "", "", "certs/key in SSL_CERT_FILE cannot be used (it holds no whole PEM certificate)");
 }
 
-static void a_configured_authority_is_the_only_one(void **state)
+static void a_configured_authority_is_the_only_one(void **)
 {
-    (void)state;
     put("file", ONE);
     expect(", certificate-authority-data: " PEM64, "file", "", PEM, "");
 }
 
-static void the_sum_has_a_limit(void **state)
+static void the_sum_has_a_limit(void **)
 {
-    (void)state;
     static char text[KUBE_FILE_MAX + 1];
     int spaces = KUBE_FILE_MAX - (int)strlen(ONE MACHINE);
     int size = snprintf(text, sizeof text, BEGIN "MIIAAgAB%*s" END, spaces, "");

@@ -35,9 +35,8 @@ static struct kube_bytes bytes_of(const char *text)
     return (struct kube_bytes){ (unsigned char *)(uintptr_t)text, strlen(text) };
 }
 
-static int open_them(void **state)
+static int open_them(void **)
 {
-    (void)state;
     strcpy(folder, "/tmp/leasehold-certificates-XXXXXX");
     if (!mkdtemp(folder))
         return -1;
@@ -57,9 +56,8 @@ static int open_them(void **state)
     return kube_certificates_new(&config, &certificates);
 }
 
-static int close_them(void **state)
+static int close_them(void **)
 {
-    (void)state;
     certificates = kube_certificates_free(certificates);
     unlink(ca_path);
     unlink(certificate_path);
@@ -100,9 +98,8 @@ static void expect_refused(const char *text, bool has_other)
     kube_reading_unref(reading);
 }
 
-static void files_are_read_each_minute_and_on_refusal(void **state)
+static void files_are_read_each_minute_and_on_refusal(void **)
 {
-    (void)state;
     expect_served("ca1 one one", false);
     put(ca_path, CERTIFICATE("ca2"));
     put(certificate_path, CERTIFICATE("two"));
@@ -118,9 +115,8 @@ static void files_are_read_each_minute_and_on_refusal(void **state)
     expect_served("ca3 two two", false);
 }
 
-static void what_is_half_written_or_missing_changes_nothing(void **state)
+static void what_is_half_written_or_missing_changes_nothing(void **)
 {
-    (void)state;
     static const char *const halves[] = { "",
                                           "-----BEGIN CERTIFICATE-----\nca2\n",
                                           "-----BEGIN CERTIFICATE-----\nca2\n-----END CERT",
@@ -147,9 +143,8 @@ static void what_is_half_written_or_missing_changes_nothing(void **state)
     assert_string_equal(kube_certificates_message(certificates), "");
 }
 
-static void a_pair_that_is_refused_gives_way_to_the_one_before(void **state)
+static void a_pair_that_is_refused_gives_way_to_the_one_before(void **)
 {
-    (void)state;
     expect_served("ca1 one one", false);
     put(key_path, KEY("two"));
     expect_refused("ca1 one one", true);
@@ -162,9 +157,8 @@ static void a_pair_that_is_refused_gives_way_to_the_one_before(void **state)
     expect_served("ca1 two two", true);
 }
 
-static void an_authority_that_went_serves_connections_that_stand(void **state)
+static void an_authority_that_went_serves_connections_that_stand(void **)
 {
-    (void)state;
     expect_served("ca1 one one", false);
     put(ca_path, CERTIFICATE("ca2"));
     now += KUBE_TOKEN_AGE_NS;
@@ -177,9 +171,8 @@ static void an_authority_that_went_serves_connections_that_stand(void **state)
     expect_refused("ca2 one one", false);
 }
 
-static void a_reading_lives_as_long_as_its_requests(void **state)
+static void a_reading_lives_as_long_as_its_requests(void **)
 {
-    (void)state;
     struct kube_reading *reading = expect("ca1 one one");
     put(ca_path, CERTIFICATE("ca2"));
     now += KUBE_TOKEN_AGE_NS;
@@ -190,9 +183,8 @@ static void a_reading_lives_as_long_as_its_requests(void **state)
     assert_null(kube_reading_unref(NULL));
 }
 
-static void data_stays(void **state)
+static void data_stays(void **)
 {
-    (void)state;
     kube_certificates_free(certificates);
     config.ca_file = config.client_certificate_file = config.client_key_file = NULL;
     config.client_certificate = config.client_key = (struct kube_bytes){ NULL, 0 };

@@ -44,26 +44,23 @@ static void load(void)
         fail_msg("%s", sentence);
 }
 
-static int make_paths(void **state)
+static int make_paths(void **)
 {
-    (void)state;
     snprintf(path, sizeof path, "/tmp/leasehold-changed-%d", (int)getpid());
     snprintf(ca_path, sizeof ca_path, "/tmp/leasehold-changed-ca-%d", (int)getpid());
     return 0;
 }
 
-static int remove_paths(void **state)
+static int remove_paths(void **)
 {
-    (void)state;
     config = kube_config_free(config);
     unlink(path);
     unlink(ca_path);
     return 0;
 }
 
-static void what_a_restart_would_read_otherwise(void **state)
+static void what_a_restart_would_read_otherwise(void **)
 {
-    (void)state;
     static const struct {
         const char *server, *cluster, *user;
         enum kube_change change;
@@ -90,9 +87,8 @@ static void what_a_restart_would_read_otherwise(void **state)
     assert_int_equal(kube_config_changed(&options, config), KUBE_UNCHANGED);
 }
 
-static void files_of_their_own_do_not_count(void **state)
+static void files_of_their_own_do_not_count(void **)
 {
-    (void)state;
     char cluster[128];
     snprintf(cluster, sizeof cluster, ", certificate-authority: %s", ca_path);
     put(ca_path, "-----BEGIN CERTIFICATE-----\nQQ==\n-----END CERTIFICATE-----\n");
@@ -104,9 +100,8 @@ static void files_of_their_own_do_not_count(void **state)
     assert_int_equal(kube_config_changed(&options, config), KUBE_CHANGED_USER);
 }
 
-static void a_pipe_is_not_read_again(void **state)
+static void a_pipe_is_not_read_again(void **)
 {
-    (void)state;
     put_config("https://a:1", "", "");
     load();
     unlink(path);

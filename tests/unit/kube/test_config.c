@@ -9,9 +9,8 @@
 #include "kube/internal.h"
 #include "world.h"
 
-static void files_and_data_are_read(void **state)
+static void files_and_data_are_read(void **)
 {
-    (void)state;
     put("ca.pem", PEM);
     put("c.pem", "the certificate:\n" PEM);
     put("k.pem", KEY);
@@ -54,9 +53,8 @@ static void files_and_data_are_read(void **state)
     assert_null(kube_config_free(NULL));
 }
 
-static void what_cannot_be_used_is_named(void **state)
+static void what_cannot_be_used_is_named(void **)
 {
-    (void)state;
     put("text", "hello");
     put("k.pem", KEY);
     put("c.pem", PEM);
@@ -121,9 +119,8 @@ static int load_pipe(size_t before, char sentence[MESSAGE_MAX], struct kube_conf
     return error;
 }
 
-static void a_kubeconfig_may_be_a_pipe(void **state)
+static void a_kubeconfig_may_be_a_pipe(void **)
 {
-    (void)state;
     char sentence[MESSAGE_MAX] = "";
     struct kube_config *config = NULL;
     if (load_pipe(100000, sentence, &config) != 0) /* more than a pipe holds */
@@ -144,9 +141,8 @@ static void a_kubeconfig_may_be_a_pipe(void **state)
 
 #define EXEC "exec: {apiVersion: client.authentication.k8s.io/v1, command: ./get, interactiveMode: Never, provideClusterInfo: true}"
 
-static void a_plugin_is_made_ready(void **state)
+static void a_plugin_is_made_ready(void **)
 {
-    (void)state;
     put("ca.pem", PEM);
     put_config("config", ", certificate-authority: ca.pem, tls-server-name: n, proxy-url: 'http://p:1'", EXEC, "");
     struct kube_options options = { .kubeconfig = in_folder("config") };
@@ -186,9 +182,8 @@ static void a_plugin_is_made_ready(void **state)
     kube_config_free(config);
 }
 
-static void a_plugin_that_must_ask_wants_a_terminal(void **state)
+static void a_plugin_that_must_ask_wants_a_terminal(void **)
 {
-    (void)state;
     put_config("config", "", "exec: {apiVersion: client.authentication.k8s.io/v1, command: get, interactiveMode: Always}", "");
     struct kube_options options = { .kubeconfig = in_folder("config"), .plugins = KUBE_PLUGINS_YES };
     refused(&options, LEASEHOLD_ERR_CONFIG, "needs a terminal (interactiveMode: Always), but there is none here");
@@ -213,9 +208,8 @@ static void a_plugin_that_must_ask_wants_a_terminal(void **state)
     close(null);
 }
 
-static void what_a_plugin_is_told_of_the_cluster_fits_a_variable(void **state)
+static void what_a_plugin_is_told_of_the_cluster_fits_a_variable(void **)
 {
-    (void)state;
     /* As base64 the authority takes four thirds. */
     for (int more = 0; more < 2; more++) {
         static char text[128 << 10];
@@ -233,9 +227,8 @@ static void what_a_plugin_is_told_of_the_cluster_fits_a_variable(void **state)
     }
 }
 
-static void a_file_has_a_limit(void **state)
+static void a_file_has_a_limit(void **)
 {
-    (void)state;
     put_config("config", "", "", "");
     FILE *file = fopen(in_folder("config"), "a");
     fseek(file, 0, SEEK_END);
@@ -250,9 +243,8 @@ static void a_file_has_a_limit(void **state)
     refused(&options, LEASEHOLD_ERR_CONFIG, "it is larger than 16777216 bytes");
 }
 
-static void the_first_place_that_has_one_wins(void **state)
+static void the_first_place_that_has_one_wins(void **)
 {
-    (void)state;
     mkdir(in_folder(".kube"), 0700);
     put_config("explicit", "", "token: explicit", "");
     put_config("listed", "", "token: listed", "");
@@ -277,13 +269,12 @@ static void the_first_place_that_has_one_wins(void **state)
     refused(&options, LEASEHOLD_ERR_CONFIG, "KUBERNETES_SERVICE_HOST is set, but the token in");
     options.context = "dev";
     refused(&options, LEASEHOLD_ERR_CONFIG, "no kubeconfig to find the context \"dev\" in");
-    options = (struct kube_options){ 0 };
+    options = (struct kube_options){};
     refused(&options, LEASEHOLD_ERR_CONFIG, "no Kubernetes configuration was found");
 }
 
-static void a_list_of_files_is_merged(void **state)
+static void a_list_of_files_is_merged(void **)
 {
-    (void)state;
     put_config("one", "", "token: one", "");
     put_config("two", "", "token: two", "");
     struct variable environment[] = { { "KUBECONFIG", "" }, { NULL, "" } };
@@ -308,9 +299,8 @@ static void a_list_of_files_is_merged(void **state)
     refused(&options, LEASEHOLD_ERR_CONFIG, "no Kubernetes configuration was found");
 }
 
-static void paths_belong_to_the_file_that_has_them(void **state)
+static void paths_belong_to_the_file_that_has_them(void **)
 {
-    (void)state;
     assert_int_equal(mkdir(in_folder("a"), 0700), 0);
     assert_int_equal(mkdir(in_folder("b"), 0700), 0);
     put("a/ca.pem", "of a\n" PEM);
@@ -333,9 +323,8 @@ static void paths_belong_to_the_file_that_has_them(void **state)
     refused(&options, LEASEHOLD_ERR_CONFIG, "a/config has no context \"y\""); /* all of them are named */
 }
 
-static void a_list_has_a_limit(void **state)
+static void a_list_has_a_limit(void **)
 {
-    (void)state;
     static char list[KUBE_FILES_MAX * 64];
     char text[16];
     char *end = list;
@@ -359,9 +348,8 @@ static void a_list_has_a_limit(void **state)
     }
 }
 
-static void a_pod_finds_its_service_account(void **state)
+static void a_pod_finds_its_service_account(void **)
 {
-    (void)state;
     struct variable environment[] = { { "KUBERNETES_SERVICE_HOST", "10.96.0.1" }, { "KUBERNETES_SERVICE_PORT", "6443" }, { NULL, "" } };
     struct kube_options options = { .environment = look_up, .user = environment, .service_account_folder = folder };
     put("token", "SECRET");
@@ -404,9 +392,8 @@ static void note(const void *user, bool is_warning, const char *sentence)
 }
 
 /* tests/interop/kubeconfig_written.py compares with kubectl outside of Pods. */
-static void in_a_pod_a_kubeconfig_without_a_cluster_is_passed_over(void **state)
+static void in_a_pod_a_kubeconfig_without_a_cluster_is_passed_over(void **)
 {
-    (void)state;
     put("token", "SECRET");
     put("ca.crt", PEM);
     put("namespace", "pods");
@@ -450,9 +437,8 @@ static void in_a_pod_a_kubeconfig_without_a_cluster_is_passed_over(void **state)
     refused(&options, LEASEHOLD_ERR_CONFIG, "is empty");
 }
 
-static void credentials_go_to_https_and_to_this_machine_only(void **state)
+static void credentials_go_to_https_and_to_this_machine_only(void **)
 {
-    (void)state;
     static const struct {
         const char *server, *more, *user;
         const char *withheld; /* what the log says; NULL: it is sent */
@@ -501,9 +487,8 @@ static void credentials_go_to_https_and_to_this_machine_only(void **state)
 #define ENDLESS "e30.eyJhIjogMX0.SECRET"
 #define OIDC(token, more) more "auth-provider: {name: oidc, config: {id-token: " token "}}"
 
-static void an_id_token_is_taken_while_it_is_good(void **state)
+static void an_id_token_is_taken_while_it_is_good(void **)
 {
-    (void)state;
     assert_int_equal(kube_oidc_expiry_s(EXPIRED), 1000);
     assert_int_equal(kube_oidc_expiry_s(FRESH), 4102444800);
     static const char *const without[] = { ENDLESS, "", "a.b", "a.b.c", "..", "e30.W10.x", "e30.eyJleHAiOiAxZTMwMH0.x" };

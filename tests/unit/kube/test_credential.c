@@ -16,16 +16,14 @@
 
 static struct kube_credential c;
 
-static int fresh(void **state)
+static int fresh(void **)
 {
-    (void)state;
-    c = (struct kube_credential){ 0 };
+    c = (struct kube_credential){};
     return 0;
 }
 
-static int done(void **state)
+static int done(void **)
 {
-    (void)state;
     kube_credential_clear(&c);
     return 0;
 }
@@ -52,9 +50,8 @@ static void fails(int64_t s)
 #define DUE(s) assert_true(kube_credential_is_due(&c, BOOT + (s) * S))
 #define NOT_DUE(s) assert_false(kube_credential_is_due(&c, BOOT + (s) * S))
 
-static void the_first_request_waits_for_a_run(void **state)
+static void the_first_request_waits_for_a_run(void **)
 {
-    (void)state;
     STATE(0, WAIT);
     DUE(0);
     kube_credential_began(&c, BOOT);
@@ -67,17 +64,15 @@ static void the_first_request_waits_for_a_run(void **state)
     STATE(5, WAIT);
 }
 
-static void what_does_not_expire_is_kept(void **state)
+static void what_does_not_expire_is_kept(void **)
 {
-    (void)state;
     runs(0, 0);
     NOT_DUE(1000000);
     STATE(1000000, READY);
 }
 
-static void the_next_run_is_ahead_of_the_end(void **state)
+static void the_next_run_is_ahead_of_the_end(void **)
 {
-    (void)state;
     runs(0, 3600);
     NOT_DUE(3539);
     DUE(3540);
@@ -89,9 +84,8 @@ static void the_next_run_is_ahead_of_the_end(void **state)
     STATE(3600, WAIT); /* a new run is due by then */
 }
 
-static void a_short_life_is_renewed_in_its_last_quarter(void **state)
+static void a_short_life_is_renewed_in_its_last_quarter(void **)
 {
-    (void)state;
     runs(0, 40);
     NOT_DUE(29);
     DUE(30);
@@ -102,9 +96,8 @@ static void a_short_life_is_renewed_in_its_last_quarter(void **state)
     STATE(43, WAIT);
 }
 
-static void an_expired_one_is_presented_until_the_next_run(void **state)
+static void an_expired_one_is_presented_until_the_next_run(void **)
 {
-    (void)state;
     runs(0, -100);
     STATE(0, READY);
     NOT_DUE(4);
@@ -113,9 +106,8 @@ static void an_expired_one_is_presented_until_the_next_run(void **state)
     STATE(5, WAIT);
 }
 
-static void the_end_of_time_is_no_trap(void **state)
+static void the_end_of_time_is_no_trap(void **)
 {
-    (void)state;
     kube_credential_began(&c, BOOT);
     struct kube_exec_answer answer = { .token = strdup("t"), .expires = true, .expires_us = INT64_MAX };
     kube_credential_came(&c, &answer, BOOT, INT64_C(1));
@@ -123,9 +115,8 @@ static void the_end_of_time_is_no_trap(void **state)
     NOT_DUE(1000000);
 }
 
-static void a_refusal_asks_anew_but_not_at_once(void **state)
+static void a_refusal_asks_anew_but_not_at_once(void **)
 {
-    (void)state;
     runs(0, 3600);
     assert_false(kube_credential_refused(&c, c.generation, BOOT + 4 * S)); /* it just came: the server does not want it */
     STATE(4, READY);
@@ -140,9 +131,8 @@ static void a_refusal_asks_anew_but_not_at_once(void **state)
     NOT_DUE(7);
 }
 
-static void a_refused_one_serves_on_when_there_is_no_other(void **state)
+static void a_refused_one_serves_on_when_there_is_no_other(void **)
 {
-    (void)state;
     runs(0, 3600);
     assert_true(kube_credential_refused(&c, c.generation, BOOT + 10 * S));
     fails(10);

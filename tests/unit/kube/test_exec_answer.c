@@ -43,9 +43,8 @@ static void refused(const char *text, const char *words)
     refused_of(V1, text, strlen(text), words);
 }
 
-static void tokens_and_certificates_are_taken(void **state)
+static void tokens_and_certificates_are_taken(void **)
 {
-    (void)state;
     struct kube_exec_answer a = taken(V1, HEAD "{\"token\":\"t\"},\"spec\":{\"interactive\":false}}\n");
     assert_string_equal(a.token, "t");
     assert_false(a.expires);
@@ -65,9 +64,8 @@ static void tokens_and_certificates_are_taken(void **state)
     kube_exec_answer_clear(&a);
 }
 
-static void yaml_is_taken(void **state)
+static void yaml_is_taken(void **)
 {
-    (void)state;
     struct kube_exec_answer a = taken(V1, "---\napiVersion: " V1 "\nkind: ExecCredential\nstatus:\n"
                                           "  token: t\n  expirationTimestamp: 1970-01-01T00:00:02Z\n"
                                           "  clientCertificateData: |\n    -----BEGIN CERTIFICATE-----\n    AA==\n"
@@ -78,9 +76,8 @@ static void yaml_is_taken(void **state)
     kube_exec_answer_clear(&a);
 }
 
-static void the_version_must_be_that_of_the_kubeconfig(void **state)
+static void the_version_must_be_that_of_the_kubeconfig(void **)
 {
-    (void)state;
     static const char good[] = HEAD "{\"token\":\"SECRET\"}}";
     refused_of(V1BETA1, good, strlen(good), "its apiVersion is " V1 ", while the kubeconfig says " V1BETA1);
     refused("{\"kind\":\"ExecCredential\",\"status\":{\"token\":\"SECRET\"}}", "its apiVersion is missing");
@@ -89,9 +86,8 @@ static void the_version_must_be_that_of_the_kubeconfig(void **state)
     refused("{\"apiVersion\":7,\"kind\":\"ExecCredential\"}", "its apiVersion is not text");
 }
 
-static void what_is_no_credential_is_refused(void **state)
+static void what_is_no_credential_is_refused(void **)
 {
-    (void)state;
     refused("", "nothing");
     refused(" \n", "nothing");
     refused("\n{SECRET", "line 2 is not JSON");
@@ -121,9 +117,8 @@ static void what_is_no_credential_is_refused(void **state)
     refused_of(V1, nul, sizeof nul, "is not JSON");
 }
 
-static void a_token_may_be_as_long_as_any(void **state)
+static void a_token_may_be_as_long_as_any(void **)
 {
-    (void)state;
     static char text[KUBE_TOKEN_MAX + 256];
     for (int more = 0; more < 2; more++) {
         char *end = stpcpy(text, HEAD "{\"token\":\"");

@@ -26,7 +26,7 @@ static const char *lines_of(const char *fields, char sentence[MESSAGE_MAX])
                          "contexts: [{name: x, context: {cluster: c, user: u}}]\ncurrent-context: x\n",
                          fields) > 0);
     const struct kubeconfig_source source = { "FILE", text, strlen(text) };
-    const struct kubeconfig_choice choice = { 0 };
+    const struct kubeconfig_choice choice = {};
     if (kubeconfig_parse("FILE", &source, 1, &choice, &k, sentence) == 0) {
         if (kube_impersonate(&k, "FILE: user \"u\"", &lines, sentence) != 0)
             assert_null(lines);
@@ -44,9 +44,8 @@ static void refused(const char *fields, const char *words)
         fail_msg("%s\ngives %s, \"%s\" and not \"%s\"", fields, lines ? lines : "nothing", sentence, words);
 }
 
-static void each_field_has_its_lines(void **state)
+static void each_field_has_its_lines(void **)
 {
-    (void)state;
     char sentence[MESSAGE_MAX];
     assert_null(lines_of("token: t", sentence));
     assert_string_equal(sentence, "");
@@ -57,9 +56,8 @@ static void each_field_has_its_lines(void **state)
         "Impersonate-Extra-example.com%2Fa%25b: p\nImpersonate-Extra-example.com%2Fa%25b: q\nImpersonate-Extra-K-1: r\n");
 }
 
-static void nothing_can_end_a_line(void **state)
+static void nothing_can_end_a_line(void **)
 {
-    (void)state;
     refused("as: \"x\\nAuthorization: y\"", "control character");
     refused("as: x, as-uid: \"1\\r\"", "control character");
     refused("as: x, as-groups: [\"a\\nb\"]", "as-groups of user \"u\" must be a list of texts without control characters");
@@ -69,17 +67,15 @@ static void nothing_can_end_a_line(void **state)
     refused("as: x, as-groups: [[a]]", "must be a list of texts");
 }
 
-static void groups_want_a_user(void **state)
+static void groups_want_a_user(void **)
 {
-    (void)state;
     refused("as-uid: 7", "but no user");
     refused("as-groups: [a]", "but no user");
     refused("as-user-extra: {k: [a]}", "but no user");
 }
 
-static void there_is_a_limit(void **state)
+static void there_is_a_limit(void **)
 {
-    (void)state;
     static char fields[KUBE_IMPERSONATION_MAX + 64], sentence[MESSAGE_MAX];
     size_t rest = KUBE_IMPERSONATION_MAX - strlen("Impersonate-User: \n");
     snprintf(fields, sizeof fields, "as: %0*d", (int)rest, 0);

@@ -49,9 +49,8 @@ static void refused(const char *text, int error, const char *words)
     assert_non_null(strstr(sentence, "FILE"));
 }
 
-static void every_field_is_read(void **state)
+static void every_field_is_read(void **)
 {
-    (void)state;
     static const char text[] = "apiVersion: v1\nkind: Config\npreferences: {}\n"
                                "clusters:\n"
                                "- name: other\n  cluster: {server: 'https://other'}\n"
@@ -94,9 +93,8 @@ static void every_field_is_read(void **state)
     assert_non_null(strstr(sentence, "user \"later\" uses auth-provider x"));
 }
 
-static void json_is_yaml(void **state)
+static void json_is_yaml(void **)
 {
-    (void)state;
     char sentence[MESSAGE_MAX];
     struct kubeconfig k;
     static const char text[] = "{\"clusters\":[{\"name\":\"c\",\"cluster\":{\"server\":\"https:\\/\\/h\",\"certificate-authority\":null}}],"
@@ -109,9 +107,8 @@ static void json_is_yaml(void **state)
     kubeconfig_clear(&k);
 }
 
-static void anchors_work_and_may_contain_themselves(void **state)
+static void anchors_work_and_may_contain_themselves(void **)
 {
-    (void)state;
     char sentence[MESSAGE_MAX];
     struct kubeconfig k;
     assert_int_equal(parse("clusters:\n- name: c\n  cluster: &c\n    server: https://h\n    extensions: *c\n" CONTEXT
@@ -125,9 +122,8 @@ static void anchors_work_and_may_contain_themselves(void **state)
 }
 
 /* tests/interop/kubeconfig.py asks kubectl about the same. */
-static void merged_fields_count(void **state)
+static void merged_fields_count(void **)
 {
-    (void)state;
     static const char *const clusters[] = { "{<<: {server: 'https://h'}}",
                                             "{<<: [{tls-server-name: n}, {server: 'https://h'}, {server: 'https://no'}]}",
                                             "{<<: {server: 'https://no'}, server: 'https://h'}",
@@ -146,9 +142,8 @@ static void merged_fields_count(void **state)
     refused("clusters: [{name: c, cluster: &a {<<: [*a, *a]}}]\n" CONTEXT USER CURRENT, LEASEHOLD_ERR_CONFIG, "merges more than 100");
 }
 
-static void the_first_document_counts(void **state)
+static void the_first_document_counts(void **)
 {
-    (void)state;
     char sentence[MESSAGE_MAX];
     struct kubeconfig k;
     assert_int_equal(parse("---\n" CLUSTER CONTEXT USER CURRENT "---\n", NULL, &k, sentence), 0);
@@ -158,9 +153,8 @@ static void the_first_document_counts(void **state)
     kubeconfig_clear(&k);
 }
 
-static void what_is_missing_or_wrong_is_named(void **state)
+static void what_is_missing_or_wrong_is_named(void **)
 {
-    (void)state;
     refused("", KUBECONFIG_NAMES_NO_CLUSTER, "is empty");
     refused("~", KUBECONFIG_NAMES_NO_CLUSTER, "is empty");
     refused("# text", KUBECONFIG_NAMES_NO_CLUSTER, "is empty");
@@ -186,9 +180,8 @@ static void what_is_missing_or_wrong_is_named(void **state)
 }
 
 /* tests/interop/kubeconfig_written.py has what kubectl makes of these, and of more. */
-static void files_are_read_as_kubectl_reads_them(void **state)
+static void files_are_read_as_kubectl_reads_them(void **)
 {
-    (void)state;
     gives(CLUSTER CONTEXT CURRENT, "https://h:1", "none"); /* the context's user is missing */
     gives(CLUSTER CONTEXT CURRENT "users: [{name: u, user: {token: one, token: two}}]\n", "https://h:1", "two");
     gives("clusters: []\n" CLUSTER CONTEXT USER CURRENT, "https://h:1", "t");
@@ -210,9 +203,8 @@ static void files_are_read_as_kubectl_reads_them(void **state)
 
 #define OIDC(config, more) CLUSTER CONTEXT "users: [{name: u, user: {" more "auth-provider: {name: oidc, config: {" config "}}}}]\n" CURRENT
 
-static void an_id_token_counts_where_nothing_else_does(void **state)
+static void an_id_token_counts_where_nothing_else_does(void **)
 {
-    (void)state;
     char sentence[MESSAGE_MAX];
     struct kubeconfig k;
     assert_int_equal(parse(OIDC("id-token: a.b.c", ""), NULL, &k, sentence), 0);
@@ -223,16 +215,14 @@ static void an_id_token_counts_where_nothing_else_does(void **state)
     refused(OIDC("id-token: x", "exec: {" V1 ", command: x}, "), LEASEHOLD_ERR_CONFIG, "has both auth-provider and exec");
 }
 
-static void what_is_not_supported_is_refused_by_name(void **state)
+static void what_is_not_supported_is_refused_by_name(void **)
 {
-    (void)state;
     refused(CLUSTER CONTEXT "users: [{name: u, user: {token: SECRET, auth-provider: {name: gcp}}}]\n" CURRENT, LEASEHOLD_ERR_UNSUPPORTED,
             "user \"u\" uses auth-provider");
 }
 
-static void a_plugin_is_read(void **state)
+static void a_plugin_is_read(void **)
 {
-    (void)state;
     static const char text[] =
         "clusters:\n- name: c\n  cluster:\n    server: https://h:1\n    extensions:\n    - {name: other, extension: {z: 1}}\n"
         "    - name: client.authentication.k8s.io/exec\n      extension: {audience: &a 06e3, n: [1, -2, 1.5, true, False, ~, '1', *a, "
@@ -266,9 +256,8 @@ static void a_plugin_is_read(void **state)
     kubeconfig_clear(&k);
 }
 
-static void a_plugin_that_cannot_be_is_refused(void **state)
+static void a_plugin_that_cannot_be_is_refused(void **)
 {
-    (void)state;
     refused(EXEC("command: aws"), LEASEHOLD_ERR_UNSUPPORTED, "exec of user \"u\" has the apiVersion missing");
     refused(EXEC("apiVersion: client.authentication.k8s.io/v1alpha1, command: aws"), LEASEHOLD_ERR_UNSUPPORTED, "v1alpha1: client.auth");
     refused(EXEC("apiVersion: client.authentication.k8s.io/v1, command: aws"), LEASEHOLD_ERR_CONFIG,
@@ -292,9 +281,8 @@ static void a_plugin_that_cannot_be_is_refused(void **state)
     "clusters: [{name: c, cluster: {server: 'https://h', extensions: [{name: client.authentication.k8s.io/exec, extension: " extension     \
     "}]}}]\n" CONTEXT "users: [{name: u, user: {exec: {" V1 ", command: aws, provideClusterInfo: true}}}]\n" CURRENT
 
-static void what_a_plugin_is_told_has_limits(void **state)
+static void what_a_plugin_is_told_has_limits(void **)
 {
-    (void)state;
     refused(EXTENDED("&a [*a]"), LEASEHOLD_ERR_CONFIG, "more than 32 levels or 10000 values");
     /* 2, 4, 8 … values out of a few words. */
     refused(EXTENDED("[&a [x, x], &b [*a, *a], &c [*b, *b], &d [*c, *c], &e [*d, *d], &f [*e, *e], &g [*f, *f], &h [*g, *g], "
@@ -333,9 +321,8 @@ static char *stuffed(const char *before, const char *unit, size_t n, const char 
     return text;
 }
 
-static void limits_hold_at_the_limit_and_beyond(void **state)
+static void limits_hold_at_the_limit_and_beyond(void **)
 {
-    (void)state;
     /* 35 values are the file's own; nesting starts at 1 with the file's mapping. */
     static const struct {
         const char *before, *unit, *after, *words;
@@ -361,9 +348,8 @@ static void limits_hold_at_the_limit_and_beyond(void **state)
     }
 }
 
-static void a_megabyte_of_brackets_costs_nothing(void **state)
+static void a_megabyte_of_brackets_costs_nothing(void **)
 {
-    (void)state;
     char *text = malloc(KUBE_FILE_MAX + 1);
     memset(text, '[', KUBE_FILE_MAX);
     text[KUBE_FILE_MAX] = '\0';

@@ -15,9 +15,8 @@ static struct kube_config *config;
 static struct kube_token *token;
 static int64_t now_ns;
 
-static int end(void **state)
+static int end(void **)
 {
-    (void)state;
     token = kube_token_free(token);
     config = kube_config_free(config);
     return 0;
@@ -41,11 +40,10 @@ static void expect(const char *wanted)
     assert_int_equal(retries, strcmp(wanted, "old") != 0);
 }
 
-static void a_new_token_is_taken_after_a_401(void **state)
+static void a_new_token_is_taken_after_a_401(void **)
 {
-    (void)state;
     put_config("config", "", "token: old", "");
-    begin((struct kube_options){ 0 });
+    begin((struct kube_options){});
     expect("old");
     put_config("config", "", "token: new", "");
     assert_false(kube_token_refused(token, now_ns + KUBE_TOKEN_PAUSE_NS - 1));
@@ -55,9 +53,8 @@ static void a_new_token_is_taken_after_a_401(void **state)
     expect("third");
 }
 
-static void a_token_for_another_purpose_is_ignored(void **state)
+static void a_token_for_another_purpose_is_ignored(void **)
 {
-    (void)state;
     static const char *const cases[][2] = {
         { ", server: 'https://api.example:6443/q'", "token: new" },
         { ", proxy-url: 'http://proxy.example'", "token: new" },
@@ -69,16 +66,15 @@ static void a_token_for_another_purpose_is_ignored(void **state)
         { "", "" },
     };
     put_config("config", "", "token: old", "");
-    begin((struct kube_options){ 0 });
+    begin((struct kube_options){});
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         put_config("config", cases[i][0], cases[i][1], "");
         expect("old");
     }
 }
 
-static void the_current_context_changes(void **state)
+static void the_current_context_changes(void **)
 {
-    (void)state;
     static const struct {
         const char *option, *contexts, *wanted;
     } cases[] = {
@@ -101,9 +97,8 @@ static void the_current_context_changes(void **state)
     }
 }
 
-static void a_file_is_half_written(void **state)
+static void a_file_is_half_written(void **)
 {
-    (void)state;
     static const char whole[] = FIRST USERS("new");
     char list[400], part[sizeof whole];
     snprintf(list, sizeof list, "%s:%s", in_folder("config"), in_folder("second"));
@@ -124,9 +119,8 @@ static void a_file_is_half_written(void **state)
     expect("new");
 }
 
-static void settings_keep_their_precedence(void **state)
+static void settings_keep_their_precedence(void **)
 {
-    (void)state;
     put("config", FIRST USERS("new"));
     begin((struct kube_options){ .overrides.token = "old" });
     expect("old");
@@ -143,9 +137,8 @@ static void settings_keep_their_precedence(void **state)
     expect("new");
 }
 
-static void the_working_directory_changes(void **state)
+static void the_working_directory_changes(void **)
 {
-    (void)state;
     put("config", FIRST USERS("old"));
     assert_int_equal(chdir(folder), 0);
     begin((struct kube_options){ .kubeconfig = "config" });

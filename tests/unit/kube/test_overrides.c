@@ -3,9 +3,8 @@
 
 #include "world.h"
 
-static void settings_say_otherwise_than_a_kubeconfig(void **state)
+static void settings_say_otherwise_than_a_kubeconfig(void **)
 {
-    (void)state;
     put("ca.pem", PEM);
     put("t", "SECRET-of-file\n");
     put_config("config", ", certificate-authority: nowhere.pem, tls-server-name: other.example", "token: SECRET", ", namespace: ns");
@@ -48,9 +47,8 @@ static bool has_login(const struct kube_options *options)
     return has;
 }
 
-static void a_doubtful_server_gets_no_login_of_the_kubeconfig(void **state)
+static void a_doubtful_server_gets_no_login_of_the_kubeconfig(void **)
 {
-    (void)state;
     static const char *const logins[] = {
         "token: SECRET",
         "tokenFile: t",
@@ -89,9 +87,8 @@ static void a_doubtful_server_gets_no_login_of_the_kubeconfig(void **state)
     kube_config_free(config);
 }
 
-static void a_token_and_a_password_are_one_too_many(void **state)
+static void a_token_and_a_password_are_one_too_many(void **)
 {
-    (void)state;
     put("k.pem", KEY);
     put("c.pem", PEM);
     put_config("config", "", "username: me, password: SECRET", "");
@@ -120,9 +117,8 @@ static void a_token_and_a_password_are_one_too_many(void **state)
     kube_config_free(config);
 }
 
-static void a_passphrase_opens_what_is_encrypted(void **state)
+static void a_passphrase_opens_what_is_encrypted(void **)
 {
-    (void)state;
     put("c.pem", PEM);
     put("k.pem", "-----BEGIN ENCRYPTED PRIVATE KEY-----\nAA==\n-----END ENCRYPTED PRIVATE KEY-----\n");
     put_config("config", "", "client-certificate: c.pem, client-key: k.pem", "");
@@ -134,9 +130,8 @@ static void a_passphrase_opens_what_is_encrypted(void **state)
     kube_config_free(config);
 }
 
-static void clusters_and_users_can_be_chosen(void **state)
+static void clusters_and_users_can_be_chosen(void **)
 {
-    (void)state;
     put("config", "clusters: [{name: c, cluster: {server: 'https://a'}}, {name: d, cluster: {server: 'https://b'}}]\n"
                   "users: [{name: u, user: {token: one}}, {name: v, user: {token: two}}]\n"
                   "contexts: [{name: x, context: {cluster: c, user: u}}]\ncurrent-context: x\n");
@@ -151,9 +146,8 @@ static void clusters_and_users_can_be_chosen(void **state)
     refused(&options, LEASEHOLD_ERR_CONFIG, "has no cluster \"e\", which --cluster names");
 }
 
-static void whoever_names_a_server_needs_no_context(void **state)
+static void whoever_names_a_server_needs_no_context(void **)
 {
-    (void)state;
     put("config", "clusters: [{name: c, cluster: {server: 'https://a', tls-server-name: a}}]\nusers: [{name: u, user: {token: one}}]\n"
                   "contexts: [{name: x, context: {cluster: gone, user: u}}]\n");
     struct kube_options options = { .kubeconfig = in_folder("config"), .overrides = { .server = "https://b" } };
@@ -186,9 +180,8 @@ static void whoever_names_a_server_needs_no_context(void **state)
     kube_config_free(load(&options));
 }
 
-static void a_server_without_a_scheme_is_not_told_who_we_are(void **state)
+static void a_server_without_a_scheme_is_not_told_who_we_are(void **)
 {
-    (void)state;
     put("ca.pem", PEM);
     put("config", "clusters: [{name: c, cluster: {server: 'h:8080', certificate-authority: ca.pem}}]\nusers: [{name: u, user: {token: "
                   "SECRET, as: x}}]\n"
@@ -204,9 +197,8 @@ static void a_server_without_a_scheme_is_not_told_who_we_are(void **state)
     refused(&options, LEASEHOLD_ERR_CONFIG, "--server is \"h:8080/prefix\": write https://HOST:PORT/PATH");
 }
 
-static void a_server_makes_do_without_a_kubeconfig(void **state)
+static void a_server_makes_do_without_a_kubeconfig(void **)
 {
-    (void)state;
     struct variable environment[] = { { "KUBERNETES_SERVICE_HOST", "10.0.0.1" }, { NULL, "" } };
     struct kube_options options = { .environment = look_up, .user = environment, .service_account_folder = in_folder("none") };
     options.overrides.server = "https://api.example";
@@ -224,9 +216,8 @@ static void a_server_makes_do_without_a_kubeconfig(void **state)
     refused(&options, LEASEHOLD_ERR_CONFIG, "no kubeconfig to find the user \"u\" in");
 }
 
-static void a_pod_can_be_told_otherwise(void **state)
+static void a_pod_can_be_told_otherwise(void **)
 {
-    (void)state;
     char account[128];
     struct variable environment[] = { { "KUBERNETES_SERVICE_HOST", "10.0.0.1" }, { NULL, "" } };
     snprintf(account, sizeof account, "%s/account", folder);
@@ -256,9 +247,8 @@ static void a_pod_can_be_told_otherwise(void **state)
     kube_config_free(config);
 }
 
-static void extras_replace_those_of_their_key(void **state)
+static void extras_replace_those_of_their_key(void **)
 {
-    (void)state;
     put_config("config", "", "as: x, as-user-extra: {example.com/a: [p, q], k: [r, s], K: [t]}", "");
     struct kube_options options = { .kubeconfig = in_folder("config"), .overrides = { .as_extra = "k=1\n\nnew=a=b\nk=2" } };
     struct kube_config *config = load(&options);

@@ -10,9 +10,8 @@
 #include "kube/internal.h"
 #include "leasehold/errors.h"
 
-static void good_ones_are_read(void **state)
+static void good_ones_are_read(void **)
 {
-    (void)state;
     static const struct {
         const char *text, *url, *username, *password;
         unsigned port;
@@ -48,9 +47,8 @@ static void good_ones_are_read(void **state)
     }
 }
 
-static void bad_ones_are_refused_and_leave_the_output_alone(void **state)
+static void bad_ones_are_refused_and_leave_the_output_alone(void **)
 {
-    (void)state;
     static char huge[4096] = "http://";
     memset(huge + 7, 'a', sizeof huge - 8);
     const char *const cases[] = { "",           "proxy",          "ftp://p",       "socks4://p",     "http://",       "http://p:0",
@@ -67,9 +65,8 @@ static void bad_ones_are_refused_and_leave_the_output_alone(void **state)
 }
 
 /* As golang.org/x/net/http/httpproxy judges. */
-static void no_proxy_is_judged_as_in_go(void **state)
+static void no_proxy_is_judged_as_in_go(void **)
 {
-    (void)state;
     static const struct {
         const char *list, *host;
         unsigned port;
@@ -135,9 +132,8 @@ static const char *by_environment(const char *server, struct variable *variables
     return text;
 }
 
-static void the_environment_names_one(void **state)
+static void the_environment_names_one(void **)
 {
-    (void)state;
     struct variable v[] = {
         { "HTTPS_PROXY", "p:1" }, { "https_proxy", "q:1" }, { "http_proxy", "http://r:1" }, { "no_proxy", "x.example" }, { NULL, NULL }
     };

@@ -23,23 +23,20 @@ static void write_token(const char *text, size_t size)
     fclose(file);
 }
 
-static int make_path(void **state)
+static int make_path(void **)
 {
-    (void)state;
     snprintf(path, sizeof path, "/tmp/leasehold-token-%d", (int)getpid());
     return 0;
 }
 
-static int remove_path(void **state)
+static int remove_path(void **)
 {
-    (void)state;
     unlink(path);
     return 0;
 }
 
-static void a_file_is_read_each_minute_and_on_refusal(void **state)
+static void a_file_is_read_each_minute_and_on_refusal(void **)
 {
-    (void)state;
     struct kube_config config = { .token_file = path };
     struct kube_token *token;
     write_token(" \none\r\n", 7);
@@ -59,24 +56,22 @@ static void a_file_is_read_each_minute_and_on_refusal(void **state)
     assert_null(kube_token_free(NULL));
 }
 
-static void a_token_without_a_file_stays(void **state)
+static void a_token_without_a_file_stays(void **)
 {
-    (void)state;
     struct kube_config config = { .token = (char *)(uintptr_t)"fixed" };
     struct kube_token *token;
     assert_int_equal(kube_token_new(&config, &token), 0);
     assert_string_equal(kube_token_now(token, 1), "fixed");
     assert_false(kube_token_refused(token, 2));
     kube_token_free(token);
-    struct kube_config none = { 0 };
+    struct kube_config none = {};
     assert_int_equal(kube_token_new(&none, &token), 0);
     assert_null(kube_token_now(token, 1));
     kube_token_free(token);
 }
 
-static void what_is_no_token_is_refused(void **state)
+static void what_is_no_token_is_refused(void **)
 {
-    (void)state;
     static const struct {
         const char *text;
         size_t size;
@@ -90,9 +85,8 @@ static void what_is_no_token_is_refused(void **state)
     }
 }
 
-static void a_token_has_a_limit(void **state)
+static void a_token_has_a_limit(void **)
 {
-    (void)state;
     char *large = malloc(KUBE_TOKEN_MAX + 2), *text = NULL, reason[KUBE_REASON_MAX];
     memset(large, 't', KUBE_TOKEN_MAX + 1);
     write_token(large, KUBE_TOKEN_MAX);

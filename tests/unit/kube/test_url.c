@@ -10,9 +10,8 @@
 #include "kube/internal.h"
 #include "leasehold/errors.h"
 
-static void servers_are_taken_apart(void **state)
+static void servers_are_taken_apart(void **)
 {
-    (void)state;
     static const struct {
         const char *text, *host, *prefix;
         unsigned port;
@@ -39,9 +38,8 @@ static void servers_are_taken_apart(void **state)
     }
 }
 
-static void what_is_no_server_is_refused(void **state)
+static void what_is_no_server_is_refused(void **)
 {
-    (void)state;
     static const char *const cases[] = {
         "",
         "10.0.0.1:6443",
@@ -93,9 +91,8 @@ static void what_is_no_server_is_refused(void **state)
 }
 
 /* The next two tests are why the parser is not libcurl's. That accepts each of these, with the host "k8s", the port 443, or no zone. */
-static void a_missing_part_is_not_guessed(void **state)
+static void a_missing_part_is_not_guessed(void **)
 {
-    (void)state;
     static const char *const cases[] = { "https:///k8s/clusters/c-1", "https:/k8s", "https://api.example:/k8s",
                                          "https://[fe80::1%25eth0]" };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -107,9 +104,8 @@ static void a_missing_part_is_not_guessed(void **state)
 }
 
 /* Go compares these hosts with NO_PROXY as names. libcurl makes addresses of them, such as 192.168.1.8 of the first. */
-static void a_host_stays_as_it_is_written(void **state)
+static void a_host_stays_as_it_is_written(void **)
 {
-    (void)state;
     static const char *const hosts[] = { "192.168.001.010", "10.1", "1234" };
     for (size_t i = 0; i < sizeof hosts / sizeof hosts[0]; i++) {
         char text[64];

@@ -11,9 +11,8 @@
 
 #include "kube/yaml_json.h"
 
-static void documents_become_values(void **state)
+static void documents_become_values(void **)
 {
-    (void)state;
     static const char *const table[][2] = {
         { "a: b\nc: [d, 'e', \"f\"]\n", "{\"a\":\"b\",\"c\":[\"d\",\"e\",\"f\"]}" },
         { "{\"a\": {\"b\": [1, true, null]}}", "{\"a\":{\"b\":[1,true,null]}}" },
@@ -50,9 +49,8 @@ static void documents_become_values(void **state)
 }
 
 /* libyaml takes a time for these that grows with their square. */
-static void anchors_and_tags_have_limits(void **state)
+static void anchors_and_tags_have_limits(void **)
 {
-    (void)state;
     for (int tags = 0; tags < 2; tags++) {
         for (int more = 0; more < 2; more++) {
             static char text[32 * 1024];
@@ -70,11 +68,10 @@ static void anchors_and_tags_have_limits(void **state)
 }
 
 /* What libyaml takes for the end of a line, too, and what hides one. */
-static void tags_cannot_hide(void **state)
+static void tags_cannot_hide(void **)
 {
     static const char wide[] = "\xff\xfe{\0}\0";
     char text[512] = "", sentence[MESSAGE_MAX] = "";
-    (void)state;
     for (int i = 0; i < 12; i++)
         strcat(text, "%TAG !a! x\xc2\x85");
     assert_null(kube_yaml_to_json("the body", text, strlen(text), sentence));
@@ -83,11 +80,10 @@ static void tags_cannot_hide(void **state)
 }
 
 /* A thousand times a long text. */
-static void aliases_do_not_fill_the_memory(void **state)
+static void aliases_do_not_fill_the_memory(void **)
 {
     static char text[64 * 1024];
     char sentence[MESSAGE_MAX] = "", *at = text;
-    (void)state;
     at += sprintf(at, "- &a \"");
     memset(at, 'x', 10000);
     at += 10000;

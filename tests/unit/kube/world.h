@@ -56,16 +56,14 @@ static inline void put(const char *name, const char *text)
     fclose(file);
 }
 
-static inline int make_folder(void **state)
+static inline int make_folder(void **)
 {
-    (void)state;
     strcpy(folder, "/tmp/leasehold-kube-XXXXXX");
     return mkdtemp(folder) ? 0 : -1;
 }
 
-static inline int remove_folder(void **state)
+static inline int remove_folder(void **)
 {
-    (void)state;
     char command[128];
     snprintf(command, sizeof command, "rm -rf '%s'", folder);
     return system(command);

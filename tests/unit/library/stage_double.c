@@ -18,25 +18,22 @@ void stage_close(struct stage *t)
     assert_null(t);
 }
 
-leasehold_options *stage_options(struct stage *t)
+leasehold_options *stage_options(struct stage *)
 {
-    (void)t;
     return leasehold_options_new();
 }
 
-void stage_lead(leasehold_service *s, leasehold_group *g)
+void stage_lead(leasehold_service *, leasehold_group *g)
 {
-    (void)s;
     assert_int_equal(leasehold_testing_make_leader(g), 0);
 }
 
-bool stage_is_released(struct stage *t, leasehold_service *s, const char *group)
+bool stage_is_released(struct stage *, leasehold_service *s, const char *group)
 {
     leasehold_options *o = leasehold_options_new();
     leasehold_service *observer = NULL;
     leasehold_group *g = NULL;
     struct leasehold_record record = { .size = sizeof record };
-    (void)t;
     assert_int_equal(leasehold_testing_share(o, s), 0);
     assert_int_equal(leasehold_service_open(&observer, o), 0);
     assert_int_equal(leasehold_group_open(&g, observer, group, LEASEHOLD_OBSERVER, NULL), 0);

@@ -43,9 +43,8 @@ void stage_lead(leasehold_service *s, leasehold_group *g)
     }
 }
 
-bool stage_is_released(struct stage *t, leasehold_service *s, const char *group)
+bool stage_is_released(struct stage *t, leasehold_service *, const char *group)
 {
-    (void)s;
     char path[256], body[8192];
     snprintf(path, sizeof path, "/apis/coordination.k8s.io/v1/namespaces/default/leases/%s", group);
     assert_int_equal(world_get(t->world, path, body, sizeof body), 200);

@@ -173,9 +173,8 @@ static void meets(const char *answer, int how, const char *part)
 
 #define OK_HEAD "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nConnection: close\r\n\r\n"
 
-static void wrong_servers(void **state)
+static void wrong_servers(void **)
 {
-    (void)state;
     meets("HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n<html>Welcome</html>", 0, "is this the address of a Kubernetes API server?");
     meets("HTTP/1.1 404 Not Found\r\nConnection: close\r\n\r\nnothing here", 0, "as no Kubernetes API server does");
     meets("HTTP/1.1 301 Moved\r\nLocation: http://elsewhere/\r\nConnection: close\r\n\r\n", 0, "answers 301");
@@ -184,9 +183,8 @@ static void wrong_servers(void **state)
     meets(OK_HEAD, SILENT, "");
 }
 
-static void wrong_answers(void **state)
+static void wrong_answers(void **)
 {
-    (void)state;
     meets(OK_HEAD "[1,2", 0, "with something that is not a Lease");
     meets(OK_HEAD "{\"kind\":\"Lease\",\"kind\":\"Lease\"}", 0, "with something that is not a Lease");
     meets(OK_HEAD "\xff\xfe\x80{}", 0, "with something that is not a Lease");
@@ -194,9 +192,8 @@ static void wrong_answers(void **state)
     meets(OK_HEAD, ENDLESS, "");
 }
 
-static void a_lock_with_garbage_in_every_field(void **state)
+static void a_lock_with_garbage_in_every_field(void **)
 {
-    (void)state;
 #define LEASE(spec, annotations)                                                                                                           \
     OK_HEAD "{\"apiVersion\":\"coordination.k8s.io/v1\",\"kind\":\"Lease\",\"metadata\":{\"name\":\"g\",\"namespace\":\"default\","        \
             "\"uid\":\"u\",\"resourceVersion\":\"5\",\"annotations\":" annotations "},\"spec\":" spec "}"
@@ -254,9 +251,8 @@ static void refuses_kubeconfig(const char *text, int error, const char *part)
     unlink(path);
 }
 
-static void wrong_configurations(void **state)
+static void wrong_configurations(void **)
 {
-    (void)state;
 #define CONFIG(cluster)                                                                                                                    \
     "current-context: c\nclusters: [{name: c, cluster: {" cluster "}}]\nusers: [{name: c, user: {}}]\n"                                    \
     "contexts: [{name: c, context: {cluster: c, user: c}}]\n"

@@ -39,9 +39,8 @@ static int open_cluster(leasehold_options *o)
     return leasehold_cluster_new(&c, o);
 }
 
-static void the_first_call_says_what_is_wrong(void **state)
+static void the_first_call_says_what_is_wrong(void **)
 {
-    (void)state;
     static const char sentence[] = "this program is linked with both libleasehold and libleasehold-testing: link only one of them";
     int (*const open[])(leasehold_options *) = { open_service, open_cluster };
     for (size_t i = 0; i < 2; i++) {
@@ -57,9 +56,8 @@ static void the_first_call_says_what_is_wrong(void **state)
 }
 
 /* So a test can use the double although a library that it tests is linked with the real one. */
-static void the_double_replaces_the_other_one(void **state)
+static void the_double_replaces_the_other_one(void **)
 {
-    (void)state;
     leasehold_service *s = NULL;
     leasehold_group *g = NULL;
     assert_int_equal(leasehold_service_open(&s, NULL), 0);

@@ -73,9 +73,8 @@ static void stop_and_close(leasehold_cluster *c, leasehold_view *v)
     leasehold_cluster_unref(c);
 }
 
-static void tells_of_leading_and_releases_on_stop(void **state)
+static void tells_of_leading_and_releases_on_stop(void **)
 {
-    (void)state;
     struct world *w = world_open();
     leasehold_cluster *c = open_cluster(w, "a");
     leasehold_view *v = open_view(c, "g"), *same = open_view(c, "g");
@@ -119,9 +118,8 @@ static void tells_of_leading_and_releases_on_stop(void **state)
     world_close(w);
 }
 
-static void a_slow_listener_delays_no_renewal(void **state)
+static void a_slow_listener_delays_no_renewal(void **)
 {
-    (void)state;
     struct world *w = world_open();
     leasehold_cluster *c = open_cluster(w, "a");
     leasehold_view *v = open_view(c, "g");
@@ -144,9 +142,8 @@ static void a_slow_listener_delays_no_renewal(void **state)
     world_close(w);
 }
 
-static void the_lock_is_released_when_the_listeners_have_returned(void **state)
+static void the_lock_is_released_when_the_listeners_have_returned(void **)
 {
-    (void)state;
     static const int holds[] = { HOLD_LOCAL, HOLD_END };
     struct world *w = world_open();
     for (size_t i = 0; i < sizeof holds / sizeof *holds; i++) {
@@ -177,9 +174,8 @@ static void the_lock_is_released_when_the_listeners_have_returned(void **state)
     world_close(w);
 }
 
-static void the_time_to_stop_follows_the_renewals(void **state)
+static void the_time_to_stop_follows_the_renewals(void **)
 {
-    (void)state;
     struct world *w = world_open();
     leasehold_cluster *c = open_cluster(w, "a");
     leasehold_view *v = open_view(c, "g");
@@ -224,9 +220,8 @@ static const struct order {
     { "CcvVC", true }, { "CvVcC", true }, { "vVcC", true }, { "CVcv", false }, { "CvVvVvV", true }, { "CcCcCc", false },
 };
 
-static void any_order_of_starts_and_stops(void **state)
+static void any_order_of_starts_and_stops(void **)
 {
-    (void)state;
     struct world *w = world_open();
     for (size_t i = 0; i < sizeof orders / sizeof *orders; i++) {
         leasehold_cluster *c = open_cluster(w, "a");
@@ -250,9 +245,8 @@ static void any_order_of_starts_and_stops(void **state)
 }
 
 /* The same, each pair of steps with time to take effect. */
-static void any_order_with_time_between(void **state)
+static void any_order_with_time_between(void **)
 {
-    (void)state;
     struct world *w = world_open();
     leasehold_cluster *c = open_cluster(w, "a");
     leasehold_view *v = open_view(c, "g");
@@ -291,9 +285,8 @@ static void stop_view_within(struct told *t, leasehold_view *v, bool local)
         t->result = leasehold_view_stop(v) + leasehold_view_stop(v);
 }
 
-static void stop_cluster_within(struct told *t, leasehold_view *v, bool local)
+static void stop_cluster_within(struct told *t, leasehold_view *, bool local)
 {
-    (void)v;
     if (local)
         t->result = leasehold_cluster_stop(t->cluster) + leasehold_cluster_stop(t->cluster);
 }
@@ -307,9 +300,8 @@ static void restart_within(struct told *t, leasehold_view *v, bool local)
         leasehold_cluster_stop(t->cluster);
 }
 
-static void wait_within(struct told *t, leasehold_view *v, bool local)
+static void wait_within(struct told *t, leasehold_view *, bool local)
 {
-    (void)v;
     if (!local || leasehold_cluster_stop(t->cluster) < 0)
         return;
     t->result = leasehold_cluster_wait(t->cluster, LONG_NS) == LEASEHOLD_ERR_STATE ? 0 : 1;
@@ -334,9 +326,8 @@ static void take_references_within(struct told *t, leasehold_view *v, bool local
         leasehold_cluster_stop(t->cluster);
 }
 
-static void everything_from_within_a_listener(void **state)
+static void everything_from_within_a_listener(void **)
 {
-    (void)state;
     static void (*const acts[])(struct told *t, leasehold_view *v, bool local) = { stop_view_within, stop_cluster_within,
                                                                                    restart_within,   wait_within,
                                                                                    remove_within,    take_references_within };
@@ -361,18 +352,16 @@ static void everything_from_within_a_listener(void **state)
     world_close(w);
 }
 
-static void drop_all_within(struct told *t, leasehold_view *v, bool local)
+static void drop_all_within(struct told *t, leasehold_view *, bool local)
 {
-    (void)v;
     if (!local)
         return;
     leasehold_cluster_unref(t->cluster);
     leasehold_view_unref(t->view);
 }
 
-static void the_last_reference_is_dropped_within_a_listener(void **state)
+static void the_last_reference_is_dropped_within_a_listener(void **)
 {
-    (void)state;
     struct world *w = world_open();
     struct told t;
     int threads = world_thread_count();
@@ -396,9 +385,8 @@ static void *drop_all(void *data)
     return data;
 }
 
-static void the_last_reference_waits_for_a_listener(void **state)
+static void the_last_reference_waits_for_a_listener(void **)
 {
-    (void)state;
     struct world *w = world_open();
     struct told t;
     pthread_t thread;
@@ -436,9 +424,8 @@ static void *remove_listener(void *data)
     return NULL;
 }
 
-static void a_removed_listener_has_returned(void **state)
+static void a_removed_listener_has_returned(void **)
 {
-    (void)state;
     struct world *w = world_open();
     leasehold_cluster *c = open_cluster(w, "a");
     leasehold_view *v = open_view(c, "g");
@@ -464,9 +451,8 @@ static void a_removed_listener_has_returned(void **state)
     world_close(w);
 }
 
-static void a_view_nobody_uses_leaves_and_may_come_back(void **state)
+static void a_view_nobody_uses_leaves_and_may_come_back(void **)
 {
-    (void)state;
     struct world *w = world_open();
     leasehold_cluster *c = open_cluster(w, "a");
     struct told gone, here;
@@ -495,9 +481,8 @@ static void a_view_nobody_uses_leaves_and_may_come_back(void **state)
     world_close(w);
 }
 
-static void two_clusters_hand_over(void **state)
+static void two_clusters_hand_over(void **)
 {
-    (void)state;
     struct world *w = world_open();
     leasehold_cluster *ca = open_cluster(w, "a"), *cb = open_cluster(w, "b");
     leasehold_view *va = open_view(ca, "g"), *vb = open_view(cb, "g");
@@ -536,9 +521,8 @@ static void ignore_leadership(void *user, leasehold_view *v, const char *leader,
     leasehold_view_is_leading(v);
 }
 
-static void ignore_members(void *user, leasehold_view *v, leasehold_members *members)
+static void ignore_members(void *user, leasehold_view *, leasehold_members *members)
 {
-    (void)v;
     atomic_fetch_add((_Atomic int *)user, leasehold_members_count(members) > 1000);
 }
 
@@ -571,9 +555,8 @@ static void *strike(void *data)
     return NULL;
 }
 
-static void everything_from_any_thread(void **state)
+static void everything_from_any_thread(void **)
 {
-    (void)state;
     enum { THREADS = 4, ROUNDS = 40 };
     struct world *w = world_open();
     static struct hammer h;
@@ -604,9 +587,8 @@ static void everything_from_any_thread(void **state)
 
 /* ---- what is refused ---- */
 
-static void bad_input_is_refused_with_a_sentence(void **state)
+static void bad_input_is_refused_with_a_sentence(void **)
 {
-    (void)state;
     struct world *w = world_open();
     leasehold_cluster *c = NULL;
     leasehold_view *v = NULL;
@@ -659,9 +641,8 @@ static void bad_input_is_refused_with_a_sentence(void **state)
     world_close(w);
 }
 
-static void listeners_have_a_limit(void **state)
+static void listeners_have_a_limit(void **)
 {
-    (void)state;
     enum { LISTENERS_MAX = 1000 };
     struct world *w = world_open();
     leasehold_cluster *c = open_cluster(w, "a");
@@ -695,9 +676,8 @@ static bool child_is_refused(leasehold_cluster *c, leasehold_view *v)
            !leasehold_cluster_unref(c);
 }
 
-static void a_forked_child_has_no_cluster(void **state)
+static void a_forked_child_has_no_cluster(void **)
 {
-    (void)state;
     struct world *w = world_open();
     leasehold_cluster *c = open_cluster(w, "a");
     leasehold_view *v = open_view(c, "g");

@@ -55,9 +55,8 @@ static void lose(struct fixture *f, const char *to)
     leasehold_group_unref(g);
 }
 
-static void a_loss_is_told_and_the_next_term_waits_for_it(void **state)
+static void a_loss_is_told_and_the_next_term_waits_for_it(void **)
 {
-    (void)state;
     struct fixture f;
     struct leasehold_term term = { .size = sizeof term };
     open_fixture(&f);
@@ -83,9 +82,8 @@ static void a_loss_is_told_and_the_next_term_waits_for_it(void **state)
     assert_int_equal(f.told.ends, 2);
 }
 
-static void a_server_that_hangs_ends_the_stop_at_its_deadline(void **state)
+static void a_server_that_hangs_ends_the_stop_at_its_deadline(void **)
 {
-    (void)state;
     struct fixture f;
     open_fixture(&f);
     told_add(&f.told, f.view, false);
@@ -102,9 +100,8 @@ static void a_server_that_hangs_ends_the_stop_at_its_deadline(void **state)
 }
 
 /* The second stop begins although the first does not end. */
-static void an_outage_stops_two_views(void **state)
+static void an_outage_stops_two_views(void **)
 {
-    (void)state;
     struct fixture f;
     struct told other;
     leasehold_view *v = NULL;
@@ -131,9 +128,8 @@ static void an_outage_stops_two_views(void **state)
     assert_int_equal(f.told.ends + other.ends, 4);
 }
 
-static void leaders_collapse_to_the_newest(void **state)
+static void leaders_collapse_to_the_newest(void **)
 {
-    (void)state;
     struct fixture f;
     open_fixture(&f);
     f.told.hold = HOLD_FIRST;
@@ -154,9 +150,8 @@ static void leaders_collapse_to_the_newest(void **state)
     close_fixture(&f);
 }
 
-static void members_are_followed_and_collapse(void **state)
+static void members_are_followed_and_collapse(void **)
 {
-    (void)state;
     enum { PODS = 50 };
     struct fixture f;
     struct told late;
@@ -197,9 +192,8 @@ static void members_are_followed_and_collapse(void **state)
     close_fixture(&f);
 }
 
-static void views_share_the_members(void **state)
+static void views_share_the_members(void **)
 {
-    (void)state;
     struct fixture f;
     struct told other;
     leasehold_view *v = NULL;
@@ -220,10 +214,9 @@ static void views_share_the_members(void **state)
     close_fixture(&f);
 }
 
-static void two_views_share_a_config_map(void **state)
+static void two_views_share_a_config_map(void **)
 {
-    (void)state;
-    struct fixture f = { 0 };
+    struct fixture f = {};
     leasehold_view *v = NULL;
     leasehold_options *o = leasehold_options_new();
     assert_int_equal(leasehold_options_set(o, "lock", "configmap"), 0);

@@ -272,9 +272,8 @@ static unsigned long setting(const char *name, unsigned long usual)
     return text ? strtoul(text, NULL, 10) : usual;
 }
 
-static void random_calls_keep_the_promises(void **state)
+static void random_calls_keep_the_promises(void **)
 {
-    (void)state;
     unsigned long seed = setting("SEED", 1), rounds = setting("ROUNDS", ROUNDS);
     assert_in_range(rounds, 1, ROUNDS_MAX);
     random_state = seed;

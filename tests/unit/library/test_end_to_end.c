@@ -40,9 +40,8 @@ static leasehold_group *stand(leasehold_service *s, const char *name, int role)
     return g;
 }
 
-static void leads_renews_and_releases(void **state)
+static void leads_renews_and_releases(void **)
 {
-    (void)state;
     struct world *w = world_open();
     leasehold_service *s = open_service(w, "a");
     leasehold_group *g = stand(s, "reports", LEASEHOLD_CANDIDATE);
@@ -97,9 +96,8 @@ static leasehold_service *open_slow_service(struct world *w, const char *identit
     return open_with(o);
 }
 
-static void hands_over_within_round_trips(void **state)
+static void hands_over_within_round_trips(void **)
 {
-    (void)state;
     struct world *w = world_open();
     leasehold_service *a = open_slow_service(w, "a"), *b = open_slow_service(w, "b");
     leasehold_group *ga = stand(a, "g", LEASEHOLD_CANDIDATE);
@@ -130,9 +128,8 @@ static void hands_over_within_round_trips(void **state)
     world_close(w);
 }
 
-static void takes_over_after_a_crash_and_not_before(void **state)
+static void takes_over_after_a_crash_and_not_before(void **)
 {
-    (void)state;
     struct world *w = world_open();
     leasehold_service *a = open_service(w, "a"), *b = open_service(w, "b");
     leasehold_group *ga = stand(a, "g", LEASEHOLD_CANDIDATE);
@@ -166,9 +163,8 @@ static const leasehold_event *woken_to_stop_by(leasehold_service *s, uint64_t by
     }
 }
 
-static void stops_in_time_when_the_server_hangs(void **state)
+static void stops_in_time_when_the_server_hangs(void **)
 {
-    (void)state;
     struct world *w = world_open();
     leasehold_service *s = open_service(w, "a");
     leasehold_group *g = stand(s, "g", LEASEHOLD_CANDIDATE);
@@ -198,9 +194,8 @@ static int count_events(void *user, const leasehold_event *e)
     return leasehold_event_kind(e) == LEASEHOLD_EVENT_STOPPED_LEADING ? 7 : 0;
 }
 
-static void run_ends_with_the_handlers_result(void **state)
+static void run_ends_with_the_handlers_result(void **)
 {
-    (void)state;
     struct world *w = world_open();
     leasehold_service *s = open_service(w, "a");
     int started = 0;
@@ -222,9 +217,8 @@ static void run_ends_with_the_handlers_result(void **state)
     world_close(w);
 }
 
-static void many_groups_and_observers_share_a_service(void **state)
+static void many_groups_and_observers_share_a_service(void **)
 {
-    (void)state;
     enum { GROUPS = 20 };
     struct world *w = world_open();
     leasehold_service *s = open_service(w, "a"), *o = open_service(w, "o");
@@ -261,9 +255,8 @@ static void many_groups_and_observers_share_a_service(void **state)
     world_close(w);
 }
 
-static void a_forked_child_does_not_lead(void **state)
+static void a_forked_child_does_not_lead(void **)
 {
-    (void)state;
     struct world *w = world_open();
     leasehold_service *s = open_service(w, "a");
     leasehold_group *g = stand(s, "g", LEASEHOLD_CANDIDATE);
@@ -328,9 +321,8 @@ static void *strike(void *data)
     return NULL;
 }
 
-static void everything_from_any_thread(void **state)
+static void everything_from_any_thread(void **)
 {
-    (void)state;
     enum { THREADS = 3, TERMS = 8 };
     struct world *w = world_open();
     static struct hammer h;

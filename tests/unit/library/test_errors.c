@@ -40,9 +40,8 @@ static void fail_once(leasehold_service *s)
     expect(of_service(s), "Old_Name");
 }
 
-static void a_success_removes_the_sentence(void **state)
+static void a_success_removes_the_sentence(void **)
 {
-    (void)state;
     leasehold_service *s = NULL;
     leasehold_group *g = NULL;
     leasehold_roster *r = NULL;
@@ -76,9 +75,8 @@ static void a_success_removes_the_sentence(void **state)
     leasehold_service_unref(s);
 }
 
-static void each_failure_has_its_own_sentence(void **state)
+static void each_failure_has_its_own_sentence(void **)
 {
-    (void)state;
     leasehold_service *s = NULL;
     leasehold_group *g = NULL, *observer = NULL;
     char small[2];
@@ -122,9 +120,8 @@ static void *succeed(void *s)
 }
 
 /* Otherwise a program with several threads would often find no sentence. */
-static void a_success_on_another_thread_leaves_it(void **state)
+static void a_success_on_another_thread_leaves_it(void **)
 {
-    (void)state;
     leasehold_service *s = NULL;
     pthread_t thread;
     void *result;
@@ -137,9 +134,8 @@ static void a_success_on_another_thread_leaves_it(void **state)
     leasehold_service_unref(s);
 }
 
-static void options_have_the_sentence_of_the_last_call(void **state)
+static void options_have_the_sentence_of_the_last_call(void **)
 {
-    (void)state;
     leasehold_options *o = leasehold_options_new();
     leasehold_cluster *c = NULL;
     leasehold_service *s = NULL;
@@ -177,17 +173,12 @@ static void fail_cluster_once(leasehold_cluster *c)
     expect(of_cluster(c), "Old_Name");
 }
 
-static void nothing(void *user, leasehold_view *v, const char *leader, bool local)
+static void nothing(void *, leasehold_view *, const char *, bool)
 {
-    (void)user;
-    (void)v;
-    (void)leader;
-    (void)local;
 }
 
-static void a_cluster_has_the_sentence_of_the_last_call(void **state)
+static void a_cluster_has_the_sentence_of_the_last_call(void **)
 {
-    (void)state;
     leasehold_cluster *c = NULL;
     leasehold_view *v = NULL;
     const struct leasehold_listener l = { .size = sizeof l, .on_leadership = nothing };

@@ -101,9 +101,8 @@ static void open_candidates(struct world *w, struct candidate *c)
     }
 }
 
-static void never_two_and_at_last_one(void **state)
+static void never_two_and_at_last_one(void **)
 {
-    (void)state;
     struct world *w = world_open();
     struct candidate c[CANDIDATES];
     const char *given = getenv("LEASEHOLD_TEST_SEED");

@@ -24,16 +24,14 @@ enum { PATIENCE_MS = 30000, EXIT_WRONG = 3, EXIT_NOT_ALLOWED = 77 };
 
 static struct world *world;
 
-static int open_world(void **state)
+static int open_world(void **)
 {
-    (void)state;
     world = world_open_apart();
     return 0;
 }
 
-static int close_world(void **state)
+static int close_world(void **)
 {
-    (void)state;
     world_close(world);
     return 0;
 }
@@ -106,25 +104,22 @@ static void lead_and_dispatch(int fd)
         world_turn(c.s, world_boot_ns() + 100 * MS);
 }
 
-static void a_frozen_leader_is_killed(void **state)
+static void a_frozen_leader_is_killed(void **)
 {
-    (void)state;
     int status = in_child(lead_and_dispatch, SIGSTOP);
     assert_true(WIFSIGNALED(status));
     assert_int_equal(WTERMSIG(status), SIGKILL);
 }
 
-static void lead_and_hang(int fd)
+static void lead_and_hang(int)
 {
-    (void)fd;
     (void)leads();
     for (;;)
         pause();
 }
 
-static void a_leader_whose_loop_hangs_is_killed(void **state)
+static void a_leader_whose_loop_hangs_is_killed(void **)
 {
-    (void)state;
     int status = in_child(lead_and_hang, 0);
     assert_true(WIFSIGNALED(status));
     assert_int_equal(WTERMSIG(status), SIGKILL);
@@ -137,9 +132,8 @@ static void sleep_until(uint64_t boot_ns)
 }
 
 /* Outlives the first kill_at by its renewals, and the last one by having stepped down. */
-static void lead_on_and_step_down(int fd)
+static void lead_on_and_step_down(int)
 {
-    (void)fd;
     struct candidate c = leads();
     uint64_t first = leasehold_event_stop_by_ns(c.e), term = leasehold_event_term(c.e);
     while (world_boot_ns() < first + 500 * MS)
@@ -154,27 +148,24 @@ static void lead_on_and_step_down(int fd)
     sleep_until(last + 5000 * MS); /* renewals may have moved it on a little before the step down */
 }
 
-static void renewals_move_it_and_a_step_down_disarms_it(void **state)
+static void renewals_move_it_and_a_step_down_disarms_it(void **)
 {
-    (void)state;
     int status = in_child(lead_on_and_step_down, 0);
     assert_true(WIFEXITED(status));
     assert_int_equal(WEXITSTATUS(status), 0);
 }
 
 /* Its work is known to have ended, so nothing is left to end; that the program is busy since then is its own affair. */
-static void tell_the_end_and_hang(int fd)
+static void tell_the_end_and_hang(int)
 {
-    (void)fd;
     struct candidate c = leads();
     uint64_t first = leasehold_event_stop_by_ns(c.e);
     leasehold_group_work_stopped(c.g, leasehold_event_term(c.e));
     sleep_until(first + 1000 * MS);
 }
 
-static void whose_work_has_ended_may_hang(void **state)
+static void whose_work_has_ended_may_hang(void **)
 {
-    (void)state;
     assert_int_equal(in_child(tell_the_end_and_hang, 0), 0);
 }
 
@@ -196,18 +187,16 @@ static void lose_the_lock_and_guard(int fd)
         pause();
 }
 
-static void a_lost_record_does_not_bring_it_forward(void **state)
+static void a_lost_record_does_not_bring_it_forward(void **)
 {
-    (void)state;
     int status = in_child(lose_the_lock_and_guard, SIGUSR1);
     assert_true(WIFSIGNALED(status));
     assert_int_equal(WTERMSIG(status), SIGUSR1); /* so it lived until it had told */
 }
 
 /* Guarded only after it leads: the present term counts. */
-static void guard_a_term_that_runs(int fd)
+static void guard_a_term_that_runs(int)
 {
-    (void)fd;
     struct candidate c = stands(false);
     world_await(c.s, c.g, LEASEHOLD_EVENT_STARTED_LEADING, PATIENCE_MS, &c.e);
     if (leasehold_fence_guard(c.g) < 0 || leasehold_fence_guard(c.g) < 0)
@@ -216,9 +205,8 @@ static void guard_a_term_that_runs(int fd)
         pause();
 }
 
-static void a_term_that_runs_is_guarded_too(void **state)
+static void a_term_that_runs_is_guarded_too(void **)
 {
-    (void)state;
     int status = in_child(guard_a_term_that_runs, 0);
     assert_true(WIFSIGNALED(status));
     assert_int_equal(WTERMSIG(status), SIGKILL);
@@ -233,24 +221,21 @@ static void refused(int error, const char *word)
     _exit(strstr(sentence, word) ? 0 : EXIT_WRONG);
 }
 
-static void without_signals(int fd)
+static void without_signals(int)
 {
-    (void)fd;
     const struct rlimit none = { 0, 0 };
     if (setrlimit(RLIMIT_SIGPENDING, &none) != 0)
         _exit(EXIT_WRONG);
     refused(LEASEHOLD_ERR_SYSTEM, "ulimit -i");
 }
 
-static void where_the_kernel_gives_no_timer_it_is_refused(void **state)
+static void where_the_kernel_gives_no_timer_it_is_refused(void **)
 {
-    (void)state;
     assert_int_equal(in_child(without_signals, 0), 0);
 }
 
-static void as_first_process(int fd)
+static void as_first_process(int)
 {
-    (void)fd;
     int status;
     if (unshare(CLONE_NEWPID) != 0 && unshare(CLONE_NEWUSER | CLONE_NEWPID) != 0)
         _exit(EXIT_NOT_ALLOWED);
@@ -260,18 +245,16 @@ static void as_first_process(int fd)
     _exit(pid > 0 && waitpid(pid, &status, 0) == pid && WIFEXITED(status) ? WEXITSTATUS(status) : EXIT_WRONG);
 }
 
-static void where_its_signal_would_be_ignored_it_is_refused(void **state)
+static void where_its_signal_would_be_ignored_it_is_refused(void **)
 {
-    (void)state;
     int status = in_child(as_first_process, 0);
     if (WIFEXITED(status) && WEXITSTATUS(status) == EXIT_NOT_ALLOWED && getuid() != 0)
         skip_forced("this user may not make a PID namespace");
     assert_int_equal(status, 0);
 }
 
-static void what_makes_no_sense_is_refused(void **state)
+static void what_makes_no_sense_is_refused(void **)
 {
-    (void)state;
     leasehold_options *o = world_options(world, "a");
     leasehold_service *s;
     leasehold_group *g;

@@ -22,9 +22,8 @@ static struct stage *stage;
 static leasehold_service *service;
 static leasehold_group *groups[GROUPS];
 
-static int open_without_thread(void **state)
+static int open_without_thread(void **)
 {
-    (void)state;
     stage = stage_open();
     leasehold_options *o = stage_options(stage);
     assert_int_equal(leasehold_service_open(&service, o), 0);
@@ -38,9 +37,8 @@ static int open_with_thread(void **state)
     return leasehold_service_start_thread(service);
 }
 
-static int free_all(void **state)
+static int free_all(void **)
 {
-    (void)state;
     for (int i = 0; i < GROUPS; i++)
         groups[i] = leasehold_group_unref(groups[i]);
     service = leasehold_service_unref(service);
@@ -60,16 +58,14 @@ static void lead(int i)
     stage_lead(service, groups[i]);
 }
 
-static void rejects_null(void **state)
+static void rejects_null(void **)
 {
-    (void)state;
     assert_int_equal(leasehold_service_idle(NULL, 0), LEASEHOLD_ERR_ARGUMENT);
     assert_int_equal(leasehold_service_idle(NULL, LEASEHOLD_FOREVER), LEASEHOLD_ERR_ARGUMENT);
 }
 
-static void rejects_a_forked_child(void **state)
+static void rejects_a_forked_child(void **)
 {
-    (void)state;
     pid_t child = fork();
     if (child == 0)
         _exit(leasehold_service_idle(service, LEASEHOLD_FOREVER) != LEASEHOLD_ERR_FORKED);
@@ -78,9 +74,8 @@ static void rejects_a_forked_child(void **state)
     assert_int_equal(status, 0);
 }
 
-static void keeps_the_term_and_drops_its_events(void **state)
+static void keeps_the_term_and_drops_its_events(void **)
 {
-    (void)state;
     lead(0);
     assert_int_equal(leasehold_service_idle(service, 0), 1);
     assert_int_equal(leasehold_service_idle(service, 20 * MS), 1);
@@ -93,9 +88,8 @@ static void keeps_the_term_and_drops_its_events(void **state)
         assert_int_not_equal(leasehold_event_kind(e), LEASEHOLD_EVENT_STARTED_LEADING);
 }
 
-static void releases_only_the_group_that_resigns(void **state)
+static void releases_only_the_group_that_resigns(void **)
 {
-    (void)state;
     lead(0);
     lead(1);
     assert_int_equal(leasehold_group_resign(groups[1], LEASEHOLD_FOREVER), 0);
@@ -108,9 +102,8 @@ static void releases_only_the_group_that_resigns(void **state)
 }
 
 /* The unread STARTED_LEADING must not end the wait. */
-static void closes_all_groups_after_a_stop(void **state)
+static void closes_all_groups_after_a_stop(void **)
 {
-    (void)state;
     for (int i = 0; i < GROUPS; i++)
         lead(i);
 
@@ -124,18 +117,16 @@ static void closes_all_groups_after_a_stop(void **state)
 
 #ifdef WITH_DOUBLE
 
-static void never_waits_and_leaves_the_clock(void **state)
+static void never_waits_and_leaves_the_clock(void **)
 {
-    (void)state;
     uint64_t before_ns = leasehold_testing_now_ns(service);
     assert_int_equal(leasehold_service_idle(service, HOUR), 1);
     assert_int_equal(leasehold_service_idle(service, LEASEHOLD_FOREVER), 1);
     assert_int_equal(leasehold_testing_now_ns(service), before_ns);
 }
 
-static void closes_when_the_release_has_timed_out(void **state)
+static void closes_when_the_release_has_timed_out(void **)
 {
-    (void)state;
     lead(0);
     assert_int_equal(leasehold_testing_hang(service, true), 0);
     assert_int_equal(leasehold_service_stop(service), 0);
@@ -145,9 +136,8 @@ static void closes_when_the_release_has_timed_out(void **state)
     assert_int_equal(leasehold_service_idle(service, LEASEHOLD_FOREVER), 0);
 }
 
-static void lets_a_new_term_follow_a_lost_one(void **state)
+static void lets_a_new_term_follow_a_lost_one(void **)
 {
-    (void)state;
     lead(0);
     assert_int_equal(leasehold_testing_lose(groups[0]), 0);
     assert_int_equal(leasehold_testing_make_leader(groups[0]), LEASEHOLD_ERR_STATE);
@@ -160,14 +150,12 @@ static void lets_a_new_term_follow_a_lost_one(void **state)
 
 static atomic_bool has_returned;
 
-static void only_interrupt(int number)
+static void only_interrupt(int)
 {
-    (void)number;
 }
 
-static void stop_service(int number)
+static void stop_service(int)
 {
-    (void)number;
     leasehold_service_stop(service); // NOLINT(bugprone-signal-handler): the header allows it
 }
 
@@ -195,25 +183,22 @@ static int idle_with_signals(void (*handler)(int), uint64_t wait_ns)
     return result;
 }
 
-static void returns_when_a_term_begins(void **state)
+static void returns_when_a_term_begins(void **)
 {
-    (void)state;
     campaign(0);
     assert_int_equal(leasehold_service_idle(service, HOUR), 1);
     assert_true(leasehold_group_is_leading(groups[0]));
 }
 
-static void waits_the_whole_time_despite_signals(void **state)
+static void waits_the_whole_time_despite_signals(void **)
 {
-    (void)state;
     uint64_t since_ns = leasehold_service_now_ns(service);
     assert_int_equal(idle_with_signals(only_interrupt, 100 * MS), 1);
     assert_true(leasehold_service_now_ns(service) - since_ns >= 100 * MS);
 }
 
-static void closes_when_a_handler_stops_the_service(void **state)
+static void closes_when_a_handler_stops_the_service(void **)
 {
-    (void)state;
     campaign(0);
     assert_int_equal(leasehold_service_idle(service, LEASEHOLD_FOREVER), 1);
 

@@ -20,16 +20,14 @@ enum { PATIENCE_MS = 60000, SURVIVAL_MS = 1500, EXIT_SPARED = 0, EXIT_WRONG = 3,
 
 static struct world *world;
 
-static int open_world(void **state)
+static int open_world(void **)
 {
-    (void)state;
     world = world_open_apart();
     return 0;
 }
 
-static int close_world(void **state)
+static int close_world(void **)
 {
-    (void)state;
     world_close(world);
     return 0;
 }
@@ -50,7 +48,7 @@ static void await_leading(const leasehold_group *g, bool leads)
     }
 }
 
-static _Noreturn void play(const struct program *p)
+[[noreturn]] static void play(const struct program *p)
 {
     leasehold_service *s;
     leasehold_group *g;
@@ -104,9 +102,8 @@ static void reads_events(leasehold_service *s)
         continue;
 }
 
-static void reads_nothing(leasehold_service *s)
+static void reads_nothing(leasehold_service *)
 {
-    (void)s;
 }
 
 static void polls(leasehold_service *s)
@@ -132,10 +129,8 @@ static void polls_and_then_reads_events(leasehold_service *s)
     reads_events(s);
 }
 
-static int leave_loop(void *user, const leasehold_event *e)
+static int leave_loop(void *, const leasehold_event *)
 {
-    (void)user;
-    (void)e;
     return 1;
 }
 
@@ -178,9 +173,8 @@ static void fills_stderr(leasehold_service *s)
 
 /* ---- tests ---- */
 
-static void late_work_ends_the_process_with_one_sentence(void **state)
+static void late_work_ends_the_process_with_one_sentence(void **)
 {
-    (void)state;
     struct program p = { .begin = holds_stdio, .status = EXIT_LATE };
     expect_status(&p);
     assert_string_equal(p.printed, "leasehold: demo: ending this process (exit-if-late), because its work has not stopped and another "

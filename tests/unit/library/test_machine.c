@@ -17,9 +17,8 @@
 
 enum { PATIENCE_MS = 30000 };
 
-static void who_slept_past_the_lease_leads_no_more(void **state)
+static void who_slept_past_the_lease_leads_no_more(void **)
 {
-    (void)state;
     struct world *w = world_open_apart();
     leasehold_options *o = world_options(w, "a");
     leasehold_service *s;
@@ -55,9 +54,8 @@ static void sleep_past_the_fence(void)
         pause();
 }
 
-static void the_fence_kills_who_slept_past_it(void **state)
+static void the_fence_kills_who_slept_past_it(void **)
 {
-    (void)state;
     int status;
     fflush(NULL);
     pid_t pid = fork();

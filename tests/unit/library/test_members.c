@@ -99,9 +99,8 @@ static void *read_sets(void *data)
     return NULL;
 }
 
-static void threads_read_while_members_come_and_go(void **state)
+static void threads_read_while_members_come_and_go(void **)
 {
-    (void)state;
     struct world *w = world_open();
     leasehold_options *o = world_options(w, "a");
     leasehold_service *s = NULL;

@@ -51,9 +51,8 @@ static bool has(const char *text, const char *line)
     return at && at != text && at[-1] == '\n';
 }
 
-static void a_leader_and_its_renewals_are_shown(void **state)
+static void a_leader_and_its_renewals_are_shown(void **)
 {
-    (void)state;
     leasehold_service *s = open_service("statistics", "yes");
     leasehold_group *g = stand(s, "reports", NULL, NULL), *other = stand(s, "mail", NULL, NULL);
     assert_int_equal(leasehold_testing_let_lead(other, NULL), 0);
@@ -77,9 +76,8 @@ static void a_leader_and_its_renewals_are_shown(void **state)
     leasehold_service_unref(s);
 }
 
-static void text_is_cut_as_by_snprintf(void **state)
+static void text_is_cut_as_by_snprintf(void **)
 {
-    (void)state;
     leasehold_service *s = open_service("statistics", "yes");
     leasehold_group *g = stand(s, "reports", NULL, NULL);
     char *text = metrics(s), *cut = malloc(strlen(text) + 16);
@@ -102,9 +100,8 @@ static void text_is_cut_as_by_snprintf(void **state)
 }
 
 /* Prometheus rejects a scrape in which a sample comes twice. */
-static void groups_of_one_name_differ_in_a_label(void **state)
+static void groups_of_one_name_differ_in_a_label(void **)
 {
-    (void)state;
     leasehold_service *s = open_service("statistics", "yes");
     leasehold_group *g[] = { stand(s, "g", NULL, NULL), stand(s, "g", "namespace", "other"), stand(s, "g", "lock", "configmap"),
                              stand(s, "g", "lock-name", "x") };
@@ -120,9 +117,8 @@ static void groups_of_one_name_differ_in_a_label(void **state)
     leasehold_service_unref(s);
 }
 
-static void without_statistics_nothing_is_counted(void **state)
+static void without_statistics_nothing_is_counted(void **)
 {
-    (void)state;
     leasehold_service *s = open_service("statistics", "no");
     leasehold_group *g = stand(s, "g", NULL, NULL);
     assert_int_equal(leasehold_testing_make_leader(g), 0);
@@ -135,9 +131,8 @@ static void without_statistics_nothing_is_counted(void **state)
     leasehold_service_unref(s);
 }
 
-static void now_is_on_the_clock_of_the_events(void **state)
+static void now_is_on_the_clock_of_the_events(void **)
 {
-    (void)state;
     leasehold_service *s = open_service("stop-timeout", "2s");
     leasehold_group *g = stand(s, "g", NULL, NULL);
     const leasehold_event *e;

@@ -57,9 +57,8 @@ static void plugin_close(struct plugin_world *p)
     world_close(p->world);
 }
 
-static void nothing_is_run_that_was_not_allowed(void **state)
+static void nothing_is_run_that_was_not_allowed(void **)
 {
-    (void)state;
     struct plugin_world p = plugin_open();
     leasehold_options *o = world_options(p.world, "a");
     leasehold_service *s = NULL;
@@ -97,9 +96,8 @@ static void leads(void)
     plugin_close(&p);
 }
 
-static void a_host_may_ignore_its_children(void **state)
+static void a_host_may_ignore_its_children(void **)
 {
-    (void)state;
     struct sigaction ignore = { .sa_handler = SIG_IGN }, before;
     sigaction(SIGCHLD, &ignore, &before);
     leads();
@@ -115,9 +113,8 @@ static void *reap_all(void *data)
     return NULL;
 }
 
-static void a_host_may_reap_our_children(void **state)
+static void a_host_may_reap_our_children(void **)
 {
-    (void)state;
     _Atomic bool stop = false;
     pthread_t thread;
     assert_int_equal(pthread_create(&thread, NULL, reap_all, &stop), 0);
@@ -126,9 +123,8 @@ static void a_host_may_reap_our_children(void **state)
     pthread_join(thread, NULL);
 }
 
-static void no_child_is_left_behind(void **state)
+static void no_child_is_left_behind(void **)
 {
-    (void)state;
     leads();
     assert_int_equal(waitpid(-1, NULL, WNOHANG), -1);
     assert_int_equal(errno, ECHILD);

@@ -79,9 +79,8 @@ static void expect_at(struct fixture *f, uint64_t at_ns)
     f->reminders = 0;
 }
 
-static void a_lost_term_is_recalled_after_a_second(void **state)
+static void a_lost_term_is_recalled_after_a_second(void **)
 {
-    (void)state;
     struct fixture f;
     lead(&f, "yes");
     for (uint64_t term = 1; term <= 2; term++) {
@@ -96,9 +95,8 @@ static void a_lost_term_is_recalled_after_a_second(void **state)
     end(&f);
 }
 
-static void an_outage_is_recalled_when_the_work_had_to_end(void **state)
+static void an_outage_is_recalled_when_the_work_had_to_end(void **)
 {
-    (void)state;
     struct fixture f;
     lead(&f, "yes");
     leasehold_testing_cut(f.s, true);
@@ -109,9 +107,8 @@ static void an_outage_is_recalled_when_the_work_had_to_end(void **state)
 }
 
 /* leasehold_service_run() would never return. */
-static void a_stop_that_never_ends_is_explained(void **state)
+static void a_stop_that_never_ends_is_explained(void **)
 {
-    (void)state;
     struct fixture f;
     lead(&f, "yes");
     assert_int_equal(leasehold_service_stop(f.s), 0);
@@ -120,9 +117,8 @@ static void a_stop_that_never_ends_is_explained(void **state)
     end(&f);
 }
 
-static void nothing_is_said_if_the_end_is_reported_or_not_awaited(void **state)
+static void nothing_is_said_if_the_end_is_reported_or_not_awaited(void **)
 {
-    (void)state;
     struct fixture f;
     lead(&f, "yes");
     assert_int_equal(leasehold_testing_lose(f.g), 0);
@@ -137,9 +133,8 @@ static void nothing_is_said_if_the_end_is_reported_or_not_awaited(void **state)
     end(&f);
 }
 
-static void frozen_work_is_not_recalled_before_it_must_be_killed(void **state)
+static void frozen_work_is_not_recalled_before_it_must_be_killed(void **)
 {
-    (void)state;
     struct fixture f;
     lead(&f, "yes");
     leasehold_testing_cut(f.s, true);
@@ -155,9 +150,8 @@ static void frozen_work_is_not_recalled_before_it_must_be_killed(void **state)
     end(&f);
 }
 
-static void an_unread_term_is_logged_once(void **state)
+static void an_unread_term_is_logged_once(void **)
 {
-    (void)state;
     struct fixture f;
     const leasehold_event *e;
     for (int way = 0; way < 3; way++) {
@@ -186,9 +180,8 @@ static void step_with_events(leasehold_service *s)
 }
 
 /* The term begins between two steps, and its event waits for the next one. */
-static void steps_on_a_slow_timer_get_no_warning(void **state)
+static void steps_on_a_slow_timer_get_no_warning(void **)
 {
-    (void)state;
     void (*const steps[])(leasehold_service *) = { step_in_c, step_with_events };
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
         struct fixture f;

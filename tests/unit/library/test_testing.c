@@ -37,9 +37,8 @@ static const leasehold_event *next(leasehold_service *s, int kind)
     return NULL;
 }
 
-static void leads_and_loses(void **state)
+static void leads_and_loses(void **)
 {
-    (void)state;
     leasehold_service *s = open_service(NULL);
     leasehold_group *g = stand(s, "reports", LEASEHOLD_CANDIDATE);
     assert_false(leasehold_group_is_leading(g));
@@ -76,9 +75,8 @@ static void leads_and_loses(void **state)
     leasehold_service_unref(s);
 }
 
-static void a_configmap_has_the_locks_of_several_groups(void **state)
+static void a_configmap_has_the_locks_of_several_groups(void **)
 {
-    (void)state;
     char lock[4096], leader[256];
     leasehold_options *o = leasehold_options_new();
     assert_int_equal(leasehold_options_set(o, "lock", "configmap"), 0);
@@ -106,9 +104,8 @@ static void a_configmap_has_the_locks_of_several_groups(void **state)
     leasehold_options_unref(o);
 }
 
-static void the_lock_can_be_read_after_the_end(void **state)
+static void the_lock_can_be_read_after_the_end(void **)
 {
-    (void)state;
     leasehold_service *s = open_service(NULL), *other = open_service(NULL);
     leasehold_group *g = stand(s, "reports", LEASEHOLD_CANDIDATE);
     char lock[4096];
@@ -124,9 +121,8 @@ static void the_lock_can_be_read_after_the_end(void **state)
     leasehold_service_unref(other);
 }
 
-static void a_hanging_server_ends_the_term_in_time(void **state)
+static void a_hanging_server_ends_the_term_in_time(void **)
 {
-    (void)state;
     leasehold_service *s = open_service(NULL);
     leasehold_group *g = stand(s, "g", LEASEHOLD_CANDIDATE);
     assert_int_equal(leasehold_testing_make_leader(g), 0);
@@ -148,9 +144,8 @@ static void a_hanging_server_ends_the_term_in_time(void **state)
     leasehold_service_unref(s);
 }
 
-static void a_short_outage_is_survived_and_a_freeze_is_not(void **state)
+static void a_short_outage_is_survived_and_a_freeze_is_not(void **)
 {
-    (void)state;
     leasehold_service *s = open_service(NULL);
     leasehold_group *g = stand(s, "g", LEASEHOLD_CANDIDATE);
     assert_int_equal(leasehold_testing_make_leader(g), 0);
@@ -200,16 +195,14 @@ static void expect_stop_renewed_for(const char *stop_timeout, uint64_t limit_ns)
     leasehold_options_unref(o);
 }
 
-static void a_stop_is_renewed_for_a_limited_time(void **state)
+static void a_stop_is_renewed_for_a_limited_time(void **)
 {
-    (void)state;
     expect_stop_renewed_for("4s", 25 * SECOND);
     expect_stop_renewed_for("60s", 60 * SECOND);
 }
 
-static void candidates_share_a_world(void **state)
+static void candidates_share_a_world(void **)
 {
-    (void)state;
     leasehold_options *o = leasehold_options_new();
     leasehold_service *a = open_service(o);
     assert_int_equal(leasehold_testing_share(o, a), 0);
@@ -229,9 +222,8 @@ static void candidates_share_a_world(void **state)
     leasehold_service_unref(b);
 }
 
-static void others_give_back_or_die(void **state)
+static void others_give_back_or_die(void **)
 {
-    (void)state;
     leasehold_service *s = open_service(NULL);
     leasehold_group *g = stand(s, "g", LEASEHOLD_CANDIDATE);
     assert_int_equal(leasehold_testing_let_lead(g, "b"), 0);
@@ -255,15 +247,13 @@ static void others_give_back_or_die(void **state)
     leasehold_group_unref(g);
 }
 
-static int stop_at_start(void *user, const leasehold_event *e)
+static int stop_at_start(void *, const leasehold_event *e)
 {
-    (void)user;
     return leasehold_event_kind(e) == LEASEHOLD_EVENT_STARTED_LEADING ? 5 : 0;
 }
 
-static void loops_and_threads_work_as_with_the_real_one(void **state)
+static void loops_and_threads_work_as_with_the_real_one(void **)
 {
-    (void)state;
     leasehold_service *s = open_service(NULL);
     assert_int_equal(leasehold_group_open(NULL, s, "g", LEASEHOLD_CANDIDATE, NULL), 0);
     assert_int_equal(leasehold_service_run(s, stop_at_start, NULL), 5);
@@ -302,9 +292,8 @@ static const char *names(leasehold_roster *r)
     return text;
 }
 
-static void members_come_and_go(void **state)
+static void members_come_and_go(void **)
 {
-    (void)state;
     leasehold_options *o = leasehold_options_new();
     leasehold_options_set(o, "selector", "app=x");
     leasehold_service *s = open_service(o);
@@ -355,9 +344,8 @@ static bool somebody_leads(leasehold_service *const *s, leasehold_group *const *
 enum { CANDIDATES = 3, OUTAGES = 1000, TICK_MS = 50 };
 
 /* The server is away half of the time, for up to 2 s with a renew deadline of 2.5 s. Few terms end by it, and the next one comes soon. */
-static void an_unreliable_server_has_a_leader_most_of_the_time(void **state)
+static void an_unreliable_server_has_a_leader_most_of_the_time(void **)
 {
-    (void)state;
     leasehold_service *s[CANDIDATES] = { NULL };
     leasehold_group *g[CANDIDATES];
     leasehold_options *o = leasehold_options_new();
@@ -403,9 +391,8 @@ static leasehold_options *options_with(const char *const pairs[])
 }
 
 /* The last thing to end is the request for an Event of Kubernetes. */
-static void a_service_closes_after_its_last_notice(void **state)
+static void a_service_closes_after_its_last_notice(void **)
 {
-    (void)state;
     leasehold_options *o = options_with((const char *const[]){ "identity", "p-0", "kubernetes-events", "yes", NULL });
     leasehold_service *s = open_service(o);
     leasehold_group *g = stand(s, "reports", LEASEHOLD_CANDIDATE);
@@ -424,9 +411,8 @@ static void a_service_closes_after_its_last_notice(void **state)
     leasehold_options_unref(o);
 }
 
-static void a_group_that_is_held_back_stays_so_after_it_resigns(void **state)
+static void a_group_that_is_held_back_stays_so_after_it_resigns(void **)
 {
-    (void)state;
     leasehold_options *o = options_with((const char *const[]){ "identity", "p-0", "balance", "one", "selector", "app=x", NULL });
     leasehold_service *s = open_service(o);
     assert_int_equal(leasehold_testing_put_pod(s, "p-0", "app=x", true), 0);

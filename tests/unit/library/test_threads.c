@@ -22,21 +22,16 @@ static struct {
     sigset_t mask;
 } host;
 
-static void on_leadership(void *user, leasehold_view *v, const char *leader, bool local)
+static void on_leadership(void *, leasehold_view *, const char *, bool)
 {
-    (void)user;
-    (void)v;
-    (void)leader;
-    (void)local;
     pthread_sigmask(SIG_BLOCK, NULL, &host.mask);
     sem_post(&host.entered);
     sem_wait(&host.may_return);
     sem_post(&host.may_return);
 }
 
-static int open_cluster(void **state)
+static int open_cluster(void **)
 {
-    (void)state;
     const struct leasehold_listener l = { .size = sizeof l, .on_leadership = on_leadership };
     leasehold_options *o = stage_options(stage);
     sem_init(&host.entered, 0, 0);
@@ -49,18 +44,16 @@ static int open_cluster(void **state)
 }
 
 /* Hangs if a mutex has stayed locked. */
-static int close_cluster(void **state)
+static int close_cluster(void **)
 {
-    (void)state;
     sem_post(&host.may_return);
     leasehold_view_unref(host.view);
     leasehold_cluster_unref(host.cluster);
     return 0;
 }
 
-static void a_listener_takes_only_faults(void **state)
+static void a_listener_takes_only_faults(void **)
 {
-    (void)state;
     sigset_t expected;
     sigfillset(&expected);
     const int open[] = { SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGSYS, SIGKILL, SIGSTOP };
@@ -127,9 +120,8 @@ static void unref_cluster(void)
     leasehold_cluster_unref(host.cluster);
 }
 
-static void waits_can_be_cancelled(void **state)
+static void waits_can_be_cancelled(void **)
 {
-    (void)state;
     assert_false(returns_when_cancelled(wait_for_ever));
     assert_false(returns_when_cancelled(wait_for_long));
     assert_true(returns_when_cancelled(wait_with_cancellation_disabled));
@@ -144,9 +136,8 @@ static void start_and_stop(void)
     leasehold_cluster_stop(host.cluster);
 }
 
-static void other_calls_of_a_cluster_finish(void **state)
+static void other_calls_of_a_cluster_finish(void **)
 {
-    (void)state;
     assert_true(returns_when_cancelled(start_and_stop));
     host.view = leasehold_view_unref(host.view);
     sem_post(&host.may_return);
@@ -157,18 +148,16 @@ static void other_calls_of_a_cluster_finish(void **state)
 
 static leasehold_service *service;
 
-static int open_service(void **state)
+static int open_service(void **)
 {
-    (void)state;
     leasehold_options *o = stage_options(stage);
     int error = leasehold_service_open(&service, o);
     leasehold_options_unref(o);
     return error;
 }
 
-static int close_service(void **state)
+static int close_service(void **)
 {
-    (void)state;
     service = leasehold_service_unref(service);
     return 0;
 }
@@ -184,17 +173,15 @@ static void observe_and_stop(void)
     leasehold_service_stop(service);
 }
 
-static void service_outlives_cancelled_threads(void **state)
+static void service_outlives_cancelled_threads(void **)
 {
-    (void)state;
     assert_false(returns_when_cancelled(run));
     assert_true(returns_when_cancelled(observe_and_stop));
     assert_int_equal(leasehold_service_run(service, NULL, NULL), 0);
 }
 
-static void run_returns_if_closed_was_read(void **state)
+static void run_returns_if_closed_was_read(void **)
 {
-    (void)state;
     leasehold_service_stop(service);
     assert_int_equal(leasehold_service_run(service, NULL, NULL), 0);
     assert_int_equal(leasehold_service_run(service, NULL, NULL), 0);

@@ -135,12 +135,8 @@ static void meet(void)
 
 /* ---- without the declaration ---- */
 
-static void count_arrival(void *user, leasehold_view *v, const char *leader, bool local)
+static void count_arrival(void *, leasehold_view *, const char *, bool)
 {
-    (void)user;
-    (void)v;
-    (void)leader;
-    (void)local;
     scene.arrived++;
 }
 
@@ -164,9 +160,8 @@ static const char *add_refused_listener(leasehold_view *v)
     return text;
 }
 
-static void a_second_view_is_refused_on_stderr(void **state)
+static void a_second_view_is_refused_on_stderr(void **)
 {
-    (void)state;
     open_undeclared_scene();
     told_add(&told[0], told[0].view, false);
     assert_string_equal(add_refused_listener(told[1].view),
@@ -178,9 +173,8 @@ static void a_second_view_is_refused_on_stderr(void **state)
     assert_int_equal(scene.arrived, 0);
 }
 
-static void a_refused_view_holds_no_lock(void **state)
+static void a_refused_view_holds_no_lock(void **)
 {
-    (void)state;
     open_undeclared_scene();
     told_add(&told[0], told[0].view, false);
     assert_int_equal(leasehold_cluster_start(scene.cluster), 0);
@@ -206,9 +200,8 @@ static void a_refused_view_holds_no_lock(void **state)
 }
 
 /* The only view with listeners has its own thread, too. */
-static void a_lone_hanging_listener_keeps_only_its_own_lock(void **state)
+static void a_lone_hanging_listener_keeps_only_its_own_lock(void **)
 {
-    (void)state;
     open_undeclared_scene();
     told[0].hold = HOLD_LOCAL;
     told_add(&told[0], told[0].view, false);
@@ -222,9 +215,8 @@ static void a_lone_hanging_listener_keeps_only_its_own_lock(void **state)
 
 /* ---- stops ---- */
 
-static void a_hanging_listener_keeps_only_its_own_lock(void **state)
+static void a_hanging_listener_keeps_only_its_own_lock(void **)
 {
-    (void)state;
     open_scene();
     told[0].hold = HOLD_END;
     lead_all();
@@ -242,9 +234,8 @@ static void a_hanging_listener_keeps_only_its_own_lock(void **state)
     close_scene();
 }
 
-static void a_stop_needs_no_new_thread(void **state)
+static void a_stop_needs_no_new_thread(void **)
 {
-    (void)state;
     open_scene();
     scene.threads_fail = true;
     for (int i = 0; i < VIEWS; i++)
@@ -259,9 +250,8 @@ static void a_stop_needs_no_new_thread(void **state)
     close_scene();
 }
 
-static void a_view_without_a_thread_is_refused(void **state)
+static void a_view_without_a_thread_is_refused(void **)
 {
-    (void)state;
     leasehold_view *v = NULL;
     char sentence[512];
     open_scene();
@@ -293,9 +283,8 @@ static void remove_self_while_stopping(struct told *t, leasehold_view *v, bool l
     await_permission();
 }
 
-static void a_removed_listener_keeps_the_lock_until_it_returns(void **state)
+static void a_removed_listener_keeps_the_lock_until_it_returns(void **)
 {
-    (void)state;
     struct told later;
     open_scene();
     told[0].then = remove_self_while_stopping;
@@ -326,9 +315,8 @@ static void remove_other(struct told *t, struct told *other)
     scene.returned++;
 }
 
-static void first_removes_second(struct told *t, leasehold_view *v, bool local)
+static void first_removes_second(struct told *t, leasehold_view *, bool local)
 {
-    (void)v;
     if (!local)
         return;
     meet();
@@ -345,9 +333,8 @@ static void lead_all_with(void (*then)(struct told *t, leasehold_view *v, bool l
     lead_all();
 }
 
-static void a_listener_waits_for_the_one_that_it_removes(void **state)
+static void a_listener_waits_for_the_one_that_it_removes(void **)
 {
-    (void)state;
     open_scene();
     lead_all_with(first_removes_second);
     UNTIL(scene.has_waited || scene.returned == 1);
@@ -357,18 +344,16 @@ static void a_listener_waits_for_the_one_that_it_removes(void **state)
     close_scene();
 }
 
-static void remove_next(struct told *t, leasehold_view *v, bool local)
+static void remove_next(struct told *t, leasehold_view *, bool local)
 {
-    (void)v;
     if (!local)
         return;
     meet();
     remove_other(t, &told[(t - told + 1) % VIEWS]);
 }
 
-static void in_a_ring_of_removals_one_gets_an_error(void **state)
+static void in_a_ring_of_removals_one_gets_an_error(void **)
 {
-    (void)state;
     char sentence[512];
     int errors = 0;
     open_scene();
@@ -388,9 +373,8 @@ static void in_a_ring_of_removals_one_gets_an_error(void **state)
 
 /* ---- the last reference ---- */
 
-static void first_drops_all(struct told *t, leasehold_view *v, bool local)
+static void first_drops_all(struct told *t, leasehold_view *, bool local)
 {
-    (void)v;
     if (!local)
         return;
     meet();
@@ -404,9 +388,8 @@ static void first_drops_all(struct told *t, leasehold_view *v, bool local)
     scene.returned++;
 }
 
-static void the_last_unref_within_a_listener_waits_for_the_others(void **state)
+static void the_last_unref_within_a_listener_waits_for_the_others(void **)
 {
-    (void)state;
     open_scene();
     lead_all_with(first_drops_all);
     scene.may_return = true;
@@ -415,9 +398,8 @@ static void the_last_unref_within_a_listener_waits_for_the_others(void **state)
     await_end_of_cluster();
 }
 
-static void first_drops_all_and_stays(struct told *t, leasehold_view *v, bool local)
+static void first_drops_all_and_stays(struct told *t, leasehold_view *, bool local)
 {
-    (void)v;
     if (!local || t != &told[0])
         return;
     await_permission();
@@ -427,9 +409,8 @@ static void first_drops_all_and_stays(struct told *t, leasehold_view *v, bool lo
         usleep(1000);
 }
 
-static void the_cluster_outlives_the_listener_that_ends_it(void **state)
+static void the_cluster_outlives_the_listener_that_ends_it(void **)
 {
-    (void)state;
     open_scene();
     lead_all_with(first_drops_all_and_stays);
     scene.may_return = true;
@@ -440,9 +421,8 @@ static void the_cluster_outlives_the_listener_that_ends_it(void **state)
     await_end_of_cluster();
 }
 
-static void first_drops_all_while_it_is_removed(struct told *t, leasehold_view *v, bool local)
+static void first_drops_all_while_it_is_removed(struct told *t, leasehold_view *, bool local)
 {
-    (void)v;
     if (!local)
         return;
     meet();
@@ -454,9 +434,8 @@ static void first_drops_all_while_it_is_removed(struct told *t, leasehold_view *
     }
 }
 
-static void a_removal_does_not_wait_for_the_last_unref(void **state)
+static void a_removal_does_not_wait_for_the_last_unref(void **)
 {
-    (void)state;
     open_scene();
     lead_all_with(first_drops_all_while_it_is_removed);
     UNTIL(scene.has_waited);
@@ -470,10 +449,8 @@ static void a_removal_does_not_wait_for_the_last_unref(void **state)
 
 static pthread_key_t key;
 
-static void set_thread_local(struct told *t, leasehold_view *v, bool local)
+static void set_thread_local(struct told *t, leasehold_view *, bool)
 {
-    (void)v;
-    (void)local;
     pthread_setspecific(key, t);
 }
 
@@ -487,18 +464,16 @@ static void end_first_thread(void (*destructor)(void *))
     UNTIL(scene.arrived == 1);
 }
 
-static void end_slowly(void *data)
+static void end_slowly(void *)
 {
-    (void)data;
     scene.arrived++;
     await_permission();
     leasehold_view_stop_by_ns(told[2].view); /* locks the mutex */
     scene.returned++;
 }
 
-static void a_thread_that_ends_slowly_delays_no_stop(void **state)
+static void a_thread_that_ends_slowly_delays_no_stop(void **)
 {
-    (void)state;
     open_scene();
     end_first_thread(end_slowly);
     told[1].view = leasehold_view_unref(told[1].view); /* its thread joins the first */
@@ -515,18 +490,16 @@ static void a_thread_that_ends_slowly_delays_no_stop(void **state)
 }
 
 /* By then, the threads of the other views wait to join this one. */
-static void end_cluster(void *data)
+static void end_cluster(void *)
 {
-    (void)data;
     scene.arrived++;
     await_permission();
     drop_references();
     scene.returned++;
 }
 
-static void a_thread_local_destructor_may_drop_the_last_reference(void **state)
+static void a_thread_local_destructor_may_drop_the_last_reference(void **)
 {
-    (void)state;
     open_scene();
     end_first_thread(end_cluster);
     for (int i = 1; i < VIEWS; i++)
@@ -538,19 +511,16 @@ static void a_thread_local_destructor_may_drop_the_last_reference(void **state)
     pthread_key_delete(key);
 }
 
-static void count_signal(int number)
+static void count_signal(int)
 {
-    (void)number;
     scene.arrived++;
 }
 
 static pthread_t unblocked;
 
-static void unblock_signal(struct told *t, leasehold_view *v, bool local)
+static void unblock_signal(struct told *, leasehold_view *, bool local)
 {
     sigset_t set;
-    (void)t;
-    (void)v;
     if (!local)
         return;
     sigemptyset(&set);
@@ -560,9 +530,8 @@ static void unblock_signal(struct told *t, leasehold_view *v, bool local)
     scene.returned++;
 }
 
-static void a_signal_does_not_repeat_a_call(void **state)
+static void a_signal_does_not_repeat_a_call(void **)
 {
-    (void)state;
     enum { SIGNALS = 20 };
     sigaction(SIGUSR1, &(struct sigaction){ .sa_handler = count_signal }, NULL);
     open_scene();

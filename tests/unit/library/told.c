@@ -45,10 +45,9 @@ static void on_leadership(void *user, leasehold_view *v, const char *leader, boo
     leave(t);
 }
 
-static void on_members(void *user, leasehold_view *v, leasehold_members *members)
+static void on_members(void *user, leasehold_view *, leasehold_members *members)
 {
     struct told *t = user;
-    (void)v;
     pthread_mutex_lock(&t->mutex);
     t->member_calls++;
     t->members = leasehold_members_count(members);

@@ -169,9 +169,8 @@ int world_get(struct world *w, const char *path, char *ret, size_t size)
 }
 
 /* LEASEHOLD_TEST_LOG=1 shows what the services say. */
-static void log_line(void *user, int level, const char *line)
+static void log_line(void *, int level, const char *line)
 {
-    (void)user;
     fprintf(stderr, "%8.3f %d %s\n", (double)(world_boot_ns() / 1000000 % 1000000) / 1000, level, line);
 }
 

@@ -4,7 +4,6 @@
 
 #include <leasehold/leasehold.h>
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -310,9 +310,8 @@ static int moves_needed(const struct world *w)
 
 /* ---- tests ---- */
 
-static void camels_cases_are_even(void **state)
+static void camels_cases_are_even(void **)
 {
-    (void)state;
     static const int cases[][2] = { { 3, 10 }, { 6, 23 }, { 4, 2 }, { 2, 2 }, { 1, 5 }, { 5, 5 }, { 7, 1 } };
     for (size_t c = 0; c < sizeof cases / sizeof *cases; c++)
         for (uint32_t seed = 1; seed <= 6; seed++) {
@@ -327,9 +326,8 @@ static void camels_cases_are_even(void **state)
         }
 }
 
-static void who_comes_gets_its_share_with_the_fewest_moves(void **state)
+static void who_comes_gets_its_share_with_the_fewest_moves(void **)
 {
-    (void)state;
     for (uint32_t seed = 1; seed <= 12; seed++) {
         struct world *w = world_new(seed, 3, 10, 0);
         run(w, 60 * S);
@@ -346,9 +344,8 @@ static void who_comes_gets_its_share_with_the_fewest_moves(void **state)
     }
 }
 
-static void of_who_leaves_only_the_groups_move(void **state)
+static void of_who_leaves_only_the_groups_move(void **)
 {
-    (void)state;
     for (uint32_t seed = 1; seed <= 12; seed++) {
         struct world *w = world_new(seed, 6, 23, 0);
         run(w, 60 * S);
@@ -368,9 +365,8 @@ static void of_who_leaves_only_the_groups_move(void **state)
     }
 }
 
-static void a_member_that_is_dead_does_not_leave_groups_alone(void **state)
+static void a_member_that_is_dead_does_not_leave_groups_alone(void **)
 {
-    (void)state;
     for (uint32_t seed = 1; seed <= 8; seed++) {
         struct world *w = world_new(seed, 4, 10, 0);
         run(w, 60 * S);
@@ -386,9 +382,8 @@ static void a_member_that_is_dead_does_not_leave_groups_alone(void **state)
     }
 }
 
-static void nobody_leads_more_than_it_may(void **state)
+static void nobody_leads_more_than_it_may(void **)
 {
-    (void)state;
     for (uint32_t seed = 1; seed <= 8; seed++) {
         struct world *w = world_new(seed, 3, 5, 1);
         run(w, 60 * S);
@@ -403,9 +398,8 @@ static void nobody_leads_more_than_it_may(void **state)
     }
 }
 
-static void without_members_first_come_first_served(void **state)
+static void without_members_first_come_first_served(void **)
 {
-    (void)state;
     /* Each knows itself alone, as where no selector says who the others are. */
     for (uint32_t seed = 1; seed <= 8; seed++) {
         struct world *w = world_new(seed, 3, 3, 1);
@@ -427,9 +421,8 @@ static void without_members_first_come_first_served(void **state)
     }
 }
 
-static void a_lock_that_cannot_be_had_does_not_keep_from_the_others(void **state)
+static void a_lock_that_cannot_be_had_does_not_keep_from_the_others(void **)
 {
-    (void)state;
     for (int refused = 0; refused < 3; refused++) {
         struct world *w = world_new(7, 1, 3, 1);
         w->locks[refused].acquirable = INT64_MAX; /* free, and every write of it is refused */
@@ -440,9 +433,8 @@ static void a_lock_that_cannot_be_had_does_not_keep_from_the_others(void **state
 }
 
 /* Locks become known one after the other, in any order of names. */
-static void a_lock_known_later_does_not_end_a_try(void **state)
+static void a_lock_known_later_does_not_end_a_try(void **)
 {
-    (void)state;
     for (int i = 0; i < GROUPS_MAX; i++) {
         char first[24], second[24];
         snprintf(first, sizeof first, "group-%d", i);
@@ -463,9 +455,8 @@ static void a_lock_known_later_does_not_end_a_try(void **state)
 }
 
 /* The write may have acquired the lock already. */
-static void a_try_is_not_given_to_another_member(void **state)
+static void a_try_is_not_given_to_another_member(void **)
 {
-    (void)state;
     struct balance balance;
     struct balance_member members[] = { { .name = "a", .life = 1 }, { .name = "b", .life = 1 } };
     struct balance_group groups[2] = { { .name = "g-0", .holder = "", .known = true, .in_touch = true },
@@ -482,9 +473,8 @@ static void a_try_is_not_given_to_another_member(void **state)
 }
 
 /* An operator has restored a record of ours, so we seem to try for that group without ever having planned it. */
-static void a_restored_record_gives_no_second_group(void **state)
+static void a_restored_record_gives_no_second_group(void **)
 {
-    (void)state;
     for (enum balance_mine other = BALANCE_TRYING; other <= BALANCE_STOPPING; other++) {
         for (int restored = 0; restored < 2; restored++) {
             struct balance balance;
@@ -504,9 +494,8 @@ static void a_restored_record_gives_no_second_group(void **state)
     }
 }
 
-static void with_a_limit_a_pod_whose_processes_lead_too_many_resigns(void **state)
+static void with_a_limit_a_pod_whose_processes_lead_too_many_resigns(void **)
 {
-    (void)state;
     for (size_t count = 1; count <= 2; count++) {
         struct balance balance;
         struct balance_member members[] = { { .name = "a", .stage = BALANCE_READY }, { .name = "b", .stage = BALANCE_RUNNING } };
@@ -520,9 +509,8 @@ static void with_a_limit_a_pod_whose_processes_lead_too_many_resigns(void **stat
     }
 }
 
-static void the_end_of_a_turn_has_a_timer(void **state)
+static void the_end_of_a_turn_has_a_timer(void **)
 {
-    (void)state;
     struct balance balance;
     struct balance_member members[] = { { .name = "a", .life = 1 }, { .name = "b", .life = 1 } };
     struct balance_group group = { .name = "g", .holder = "", .known = true, .in_touch = true };
@@ -532,9 +520,8 @@ static void the_end_of_a_turn_has_a_timer(void **state)
 }
 
 /* The balancer holds a candidate back that must yield in one group. */
-static void a_turn_that_we_may_not_use_ends_too(void **state)
+static void a_turn_that_we_may_not_use_ends_too(void **)
 {
-    (void)state;
     struct balance balance;
     struct balance_member me = { .name = "pod", .life = 1 };
     struct balance_group groups[2] = { { .name = "g-0", .holder = "", .known = true, .in_touch = true },
@@ -566,17 +553,15 @@ static int64_t wait_of_a_spare(enum balance_stage stage)
     }
 }
 
-static void a_spare_waits_for_no_pending_pod_and_once_for_all_others(void **state)
+static void a_spare_waits_for_no_pending_pod_and_once_for_all_others(void **)
 {
-    (void)state;
     assert_int_equal(wait_of_a_spare(BALANCE_PENDING), 0);
     assert_int_equal(wait_of_a_spare(BALANCE_RUNNING), 5 * S);
     assert_int_equal(wait_of_a_spare(BALANCE_READY), 5 * S);
 }
 
-static void random_comings_and_goings_settle(void **state)
+static void random_comings_and_goings_settle(void **)
 {
-    (void)state;
     for (uint32_t seed = 1; seed <= 30; seed++) {
         struct world *w = world_new(seed, 1, 1, 0);
         free(w);
@@ -602,9 +587,8 @@ static void random_comings_and_goings_settle(void **state)
     }
 }
 
-static void identities_belong_to_pods(void **state)
+static void identities_belong_to_pods(void **)
 {
-    (void)state;
     const struct balance_member members[] = { { .name = "a" }, { .name = "a-b" }, { .name = "a-b-c" }, { .name = "web-0" } };
     assert_int_equal(balance_member_of(members, 4, "a"), 0);
     assert_int_equal(balance_member_of(members, 4, "a-b-c"), 2);

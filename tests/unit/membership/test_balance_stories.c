@@ -110,9 +110,8 @@ static int64_t gap_of_a_restart(struct view *v)
     return gap;
 }
 
-static void a_pod_that_missed_its_turn_does_not_delay_the_next_takeover(void **state)
+static void a_pod_that_missed_its_turn_does_not_delay_the_next_takeover(void **)
 {
-    (void)state;
     struct view v;
     begin(&v, ONE, 2, "b");
     assert_true(gap_of_a_restart(&v) >= TURN);
@@ -122,9 +121,8 @@ static void a_pod_that_missed_its_turn_does_not_delay_the_next_takeover(void **s
 }
 
 /* The worker exits once in a second. The pause between two turns of a doubles from 32 s to 68 minutes. */
-static void a_pod_that_never_campaigns_delays_takeovers_ever_more_rarely(void **state)
+static void a_pod_that_never_campaigns_delays_takeovers_ever_more_rarely(void **)
 {
-    (void)state;
     static const int pauses_s[] = { 32, 64, 128, 256, 512, 1024, 2048, 4096, 4096 };
     struct view v;
     begin(&v, ONE, 2, "b");
@@ -139,9 +137,8 @@ static void a_pod_that_never_campaigns_delays_takeovers_ever_more_rarely(void **
 }
 
 /* If a took all free shards, b would ask for them, and their work would start twice. */
-static void a_pod_that_leads_only_a_shard_that_failed_elsewhere_keeps_its_share(void **state)
+static void a_pod_that_leads_only_a_shard_that_failed_elsewhere_keeps_its_share(void **)
 {
-    (void)state;
     struct view v;
     begin(&v, EVEN, 4, "a");
     see(&v, "cadd");
@@ -163,9 +160,8 @@ static void a_pod_that_leads_only_a_shard_that_failed_elsewhere_keeps_its_share(
 /* ---- shares and turns ---- */
 
 /* Pod b is ready only while it leads. Between the release and its write, it leads nothing. */
-static void an_unready_pod_keeps_its_share_during_its_first_handover(void **state)
+static void an_unready_pod_keeps_its_share_during_its_first_handover(void **)
 {
-    (void)state;
     struct view v;
     begin(&v, EVEN, 2, "a");
     v.members[1].stage = BALANCE_RUNNING;
@@ -180,9 +176,8 @@ static void an_unready_pod_keeps_its_share_during_its_first_handover(void **stat
 }
 
 /* The new Pod a has asked b for a shard, and c leaves during that handover. a must not get the turn at both. */
-static void a_shard_in_a_handover_counts_before_other_free_shards_are_shared(void **state)
+static void a_shard_in_a_handover_counts_before_other_free_shards_are_shared(void **)
 {
-    (void)state;
     for (size_t asked = 0; asked < 2; asked++) {
         struct view v;
         begin(&v, EVEN, 2, "b");
@@ -195,9 +190,8 @@ static void a_shard_in_a_handover_counts_before_other_free_shards_are_shared(voi
 }
 
 /* The work fails in a. It is the turn of b, which does not campaign, or has not seen the failure and expects another Pod to go first. */
-static void a_failed_shard_waits_only_one_retry_period_for_a_healthy_pod(void **state)
+static void a_failed_shard_waits_only_one_retry_period_for_a_healthy_pod(void **)
 {
-    (void)state;
     struct view healthy, failed;
     begin(&healthy, EVEN, 3, "c");
     see(&healthy, "abc");
@@ -214,9 +208,8 @@ static void a_failed_shard_waits_only_one_retry_period_for_a_healthy_pod(void **
 
 /* The requests of b for the last lock fail, so it does not see that the new Pod c has got that shard from a. The shares are even, and a
  * request of b would stop work for nothing. But a lock that stays out of reach must not end all moves. */
-static void a_pod_that_cannot_see_a_lock_waits_before_it_asks_for_a_shard(void **state)
+static void a_pod_that_cannot_see_a_lock_waits_before_it_asks_for_a_shard(void **)
 {
-    (void)state;
     struct view v;
     begin(&v, EVEN, 3, "b");
     see(&v, "baaa");
@@ -234,9 +227,8 @@ static size_t chosen_slot(const struct view *v)
 }
 
 /* The server refuses one Lease for good. Then the leader of the other slot leaves. */
-static void a_spare_leaves_a_refused_slot_at_once_for_one_that_is_released(void **state)
+static void a_spare_leaves_a_refused_slot_at_once_for_one_that_is_released(void **)
 {
-    (void)state;
     for (size_t refused = 0; refused < 2; refused++) {
         struct view v;
         begin(&v, ONE, 1, "a");
@@ -250,9 +242,8 @@ static void a_spare_leaves_a_refused_slot_at_once_for_one_that_is_released(void 
 
 /* A quota keeps Pod a from creating the Lease of its slot. If a avoided that slot for ever, both spares would campaign for the other one.
  */
-static void two_spares_take_different_slots_after_a_refusal_has_ended(void **state)
+static void two_spares_take_different_slots_after_a_refusal_has_ended(void **)
 {
-    (void)state;
     struct view a, b;
     begin(&a, ONE, 2, "a");
     see(&a, "--");
@@ -270,9 +261,8 @@ static void two_spares_take_different_slots_after_a_refusal_has_ended(void **sta
 }
 
 /* A slow webhook takes 5 s to refuse the write for the slot that was read first. The other slot has not been tried, so it comes next. */
-static void a_slow_refusal_of_one_slot_does_not_count_against_the_other(void **state)
+static void a_slow_refusal_of_one_slot_does_not_count_against_the_other(void **)
 {
-    (void)state;
     for (size_t refused = 0; refused < 2; refused++) {
         struct view v;
         begin(&v, ONE, 1, "a");

@@ -11,18 +11,16 @@ static void begin_with(enum membership_rule rule)
     membership_init(&m, &memory, rule);
 }
 
-static int begin(void **state)
+static int begin(void **)
 {
-    (void)state;
     const struct membership_memory memory = { counted_resize, &counted };
     counted = (struct counted){ .fails_after = -1 };
     membership_init(&m, &memory, MEMBERSHIP_ALL);
     return 0;
 }
 
-static int end(void **state)
+static int end(void **)
 {
-    (void)state;
     membership_clear(&m);
     assert_int_equal(counted.bytes, 0);
     assert_int_equal(counted.pieces, 0);
@@ -68,26 +66,23 @@ static int list(const char *names, uint64_t version)
     return membership_list_end(&m, version);
 }
 
-static void a_list_is_the_beginning(void **state)
+static void a_list_is_the_beginning(void **)
 {
-    (void)state;
     are("");
     assert_int_equal(list("cab", 10), 1);
     are("a b c");
     assert_int_equal(list("abc", 11), 0); /* in another order */
 }
 
-static void an_empty_list_is_news_once(void **state)
+static void an_empty_list_is_news_once(void **)
 {
-    (void)state;
     assert_int_equal(list("", 10), 1);
     are("");
     assert_int_equal(list("", 11), 0);
 }
 
-static void the_same_list_again_is_no_change(void **state)
+static void the_same_list_again_is_no_change(void **)
 {
-    (void)state;
     list("abc", 10);
     struct member_set *before = membership_set(&m);
     assert_int_equal(list("abc", 20), 0);
@@ -97,17 +92,15 @@ static void the_same_list_again_is_no_change(void **state)
     member_set_unref(after);
 }
 
-static void a_list_replaces_what_was_missed(void **state)
+static void a_list_replaces_what_was_missed(void **)
 {
-    (void)state;
     list("abc", 10);
     assert_int_equal(list("bcd", 20), 1);
     are("b c d");
 }
 
-static void a_list_that_is_dropped_changes_nothing(void **state)
+static void a_list_that_is_dropped_changes_nothing(void **)
 {
-    (void)state;
     list("abc", 10);
     struct pod pod = fixture_pod("x", "1", 12);
     membership_list_add(&m, &pod);
@@ -118,9 +111,8 @@ static void a_list_that_is_dropped_changes_nothing(void **state)
     are("a b c d");
 }
 
-static void of_a_pod_twice_in_a_list_the_newer_counts(void **state)
+static void of_a_pod_twice_in_a_list_the_newer_counts(void **)
 {
-    (void)state;
     struct pod old = fixture_pod("a", "1", 5), new = fixture_pod("a", "2", 6);
     for (int order = 0; order < 2; order++) {
         membership_list_add(&m, order ? &old : &new);
@@ -133,9 +125,8 @@ static void of_a_pod_twice_in_a_list_the_newer_counts(void **state)
     }
 }
 
-static void pods_come_change_and_go(void **state)
+static void pods_come_change_and_go(void **)
 {
-    (void)state;
     list("b", 10);
     assert_int_equal(put("c", "1", 11), 1);
     assert_int_equal(put("a", "1", 12), 1);
@@ -147,9 +138,8 @@ static void pods_come_change_and_go(void **state)
     are("a c");
 }
 
-static void repeats_are_no_news(void **state)
+static void repeats_are_no_news(void **)
 {
-    (void)state;
     list("ab", 10);
     put("c", "1", 11);
     gone("a", "1", 12);
@@ -162,9 +152,8 @@ static void repeats_are_no_news(void **state)
     are("b c d");
 }
 
-static void what_was_deleted_does_not_come_back_with_a_repeat(void **state)
+static void what_was_deleted_does_not_come_back_with_a_repeat(void **)
 {
-    (void)state;
     list("", 10);
     put("a", "1", 11);
     gone("a", "1", 12);
@@ -172,9 +161,8 @@ static void what_was_deleted_does_not_come_back_with_a_repeat(void **state)
     are("");
 }
 
-static void a_pod_under_the_name_of_another(void **state)
+static void a_pod_under_the_name_of_another(void **)
 {
-    (void)state;
     list("a", 10);
     assert_int_equal(gone("a", "1", 11), 1);
     assert_int_equal(put("a", "2", 12), 1);
@@ -187,9 +175,8 @@ static void a_pod_under_the_name_of_another(void **state)
     member_set_unref(s);
 }
 
-static void a_deletion_with_the_version_from_before_it(void **state)
+static void a_deletion_with_the_version_from_before_it(void **)
 {
-    (void)state;
     list("", 10);
     put("a", "1", 11);
     put("b", "1", 12);
@@ -197,9 +184,8 @@ static void a_deletion_with_the_version_from_before_it(void **state)
     are("b");
 }
 
-static void a_label_lost_and_found(void **state)
+static void a_label_lost_and_found(void **)
 {
-    (void)state;
     list("", 10);
     put("a", "1", 11);
     assert_int_equal(gone("a", "1", 12), 1);
@@ -208,9 +194,8 @@ static void a_label_lost_and_found(void **state)
     are("a");
 }
 
-static void a_bookmark_passes_what_is_before_it(void **state)
+static void a_bookmark_passes_what_is_before_it(void **)
 {
-    (void)state;
     list("", 10);
     membership_pass(&m, 20);
     assert_int_equal(put("a", "1", 15), 0);
@@ -219,18 +204,16 @@ static void a_bookmark_passes_what_is_before_it(void **state)
     assert_int_equal(m.version, 21);
 }
 
-static void a_list_of_another_history_is_believed(void **state)
+static void a_list_of_another_history_is_believed(void **)
 {
-    (void)state;
     list("ab", 1000);
     assert_int_equal(list("b", 10), 1); /* a restored etcd */
     assert_int_equal(put("c", "1", 11), 1);
     are("b c");
 }
 
-static void only_ready_pods_where_the_rule_says_so(void **state)
+static void only_ready_pods_where_the_rule_says_so(void **)
 {
-    (void)state;
     begin_with(MEMBERSHIP_READY);
     assert_int_equal(list("a", 10), 1);
     assert_int_equal(put_ready("b", 11, MEMBER_PENDING, false), 0);
@@ -251,9 +234,8 @@ static void only_ready_pods_where_the_rule_says_so(void **state)
     assert_int_equal(membership_list_end(&m, 20), 0);
 }
 
-static void sets_do_not_change(void **state)
+static void sets_do_not_change(void **)
 {
-    (void)state;
     list("ab", 10);
     struct member_set *before = membership_set(&m);
     put("c", "1", 11);
@@ -265,9 +247,8 @@ static void sets_do_not_change(void **state)
 }
 
 /* Whatever fails for want of memory, nothing is half done, and nothing is left. */
-static void out_of_memory_is_told(void **state)
+static void out_of_memory_is_told(void **)
 {
-    (void)state;
     for (int after = 0; after < 8; after++) {
         counted.fails_after = -1;
         membership_clear(&m);
@@ -287,9 +268,8 @@ static void out_of_memory_is_told(void **state)
     }
 }
 
-static void a_set_out_of_memory_is_made_later(void **state)
+static void a_set_out_of_memory_is_made_later(void **)
 {
-    (void)state;
     list("ab", 10);
     counted.fails_after = 0;
     assert_null(membership_set(&m));
@@ -297,9 +277,8 @@ static void a_set_out_of_memory_is_made_later(void **state)
     are("a b");
 }
 
-static void there_is_a_most(void **state)
+static void there_is_a_most(void **)
 {
-    (void)state;
     char name[16] = "";
     struct pod pod = fixture_pod(name, "1", 1);
     for (int i = 0; i < MEMBERSHIP_PODS_MAX; i++) {

@@ -4,26 +4,23 @@
 static struct counted counted;
 static const struct membership_memory memory = { counted_resize, &counted };
 
-static int begin(void **state)
+static int begin(void **)
 {
-    (void)state;
     counted = (struct counted){ .fails_after = -1 };
     return 0;
 }
 
-static int nothing_is_left(void **state)
+static int nothing_is_left(void **)
 {
-    (void)state;
     assert_int_equal(counted.bytes, 0);
     assert_int_equal(counted.pieces, 0);
     return 0;
 }
 
-static void a_member_keeps_what_the_pod_said(void **state)
+static void a_member_keeps_what_the_pod_said(void **)
 {
-    (void)state;
-    char name[MEMBER_NAME_MAX + 1] = { 0 }, uid[MEMBER_UID_MAX + 1] = { 0 }, address[MEMBER_ADDRESS_MAX + 1] = { 0 };
-    char node[MEMBER_NODE_MAX + 1] = { 0 };
+    char name[MEMBER_NAME_MAX + 1] = {}, uid[MEMBER_UID_MAX + 1] = {}, address[MEMBER_ADDRESS_MAX + 1] = {};
+    char node[MEMBER_NODE_MAX + 1] = {};
     memset(name, 'n', MEMBER_NAME_MAX);
     memset(uid, 'u', MEMBER_UID_MAX);
     memset(address, 'a', MEMBER_ADDRESS_MAX);
@@ -40,9 +37,8 @@ static void a_member_keeps_what_the_pod_said(void **state)
     assert_null(member_unref(&memory, NULL));
 }
 
-static void every_word_of_a_pod_counts(void **state)
+static void every_word_of_a_pod_counts(void **)
 {
-    (void)state;
     const struct pod pod = fixture_pod("a", "1", 5);
     struct member *m = member_new(&memory, &pod);
     struct pod others[] = { pod, pod, pod, pod, pod, pod, pod, pod };
@@ -92,9 +88,8 @@ static void differs(const char *before, const char *after, const char *expected)
     member_set_unref(a);
 }
 
-static void differences_are_told_in_order(void **state)
+static void differences_are_told_in_order(void **)
 {
-    (void)state;
     differs(NULL, NULL, "");
     differs(NULL, "a1b1", "+a1+b1");
     differs("a1b1", NULL, "-a1-b1");
@@ -105,9 +100,8 @@ static void differences_are_told_in_order(void **state)
     differs("b1", "a1b1c1", "+a1+c1");
 }
 
-static void a_pod_created_again_is_removed_and_added(void **state)
+static void a_pod_created_again_is_removed_and_added(void **)
 {
-    (void)state;
     differs("a1b1c1", "a1b2c1", "-b1+b2");
     differs("a1", "a2", "-a1+a2");
     differs("a1b1", "a2b2", "-a1+a2-b1+b2");
@@ -115,9 +109,8 @@ static void a_pod_created_again_is_removed_and_added(void **state)
     differs("a1", "a2b1", "-a1+a2+b1");
 }
 
-static void a_change_is_told_once(void **state)
+static void a_change_is_told_once(void **)
 {
-    (void)state;
     struct member_set *before = set_of("a1b1"), *after = set_of("a1b1");
     struct pod pod = fixture_pod("b", "1", 1);
     pod.ready = false;
@@ -132,9 +125,8 @@ static void a_change_is_told_once(void **state)
     member_set_unref(after);
 }
 
-static void members_are_found_by_name(void **state)
+static void members_are_found_by_name(void **)
 {
-    (void)state;
     struct member_set *s = set_of("b1d1f1");
     const char *const present[] = { "b", "d", "f" };
     for (size_t i = 0; i < sizeof present / sizeof *present; i++) {

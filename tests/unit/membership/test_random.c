@@ -36,9 +36,9 @@ static struct happened history[EVENTS];
 /* Versions grow by more than one: other kinds have some, too. */
 static void make_history(bool old_versions)
 {
-    struct state now[NAMES] = { 0 };
-    uint64_t last[NAMES] = { 0 }, version = 10;
-    unsigned uid = 0, lost[NAMES] = { 0 };
+    struct state now[NAMES] = {};
+    uint64_t last[NAMES] = {}, version = 10;
+    unsigned uid = 0, lost[NAMES] = {};
     for (int i = 0; i < EVENTS; i++) {
         struct happened *h = &history[i];
         version += 1 + draw(3);
@@ -78,7 +78,7 @@ static void state_after(int count, struct state ret[NAMES])
     memset(ret, 0, sizeof(struct state) * NAMES);
     for (int i = 0; i < count; i++) {
         const struct happened *h = &history[i];
-        ret[h->name] = h->deleted ? (struct state){ 0 } : (struct state){ h->uid, h->phase, h->ready };
+        ret[h->name] = h->deleted ? (struct state){} : (struct state){ h->uid, h->phase, h->ready };
     }
 }
 
@@ -178,9 +178,8 @@ static void run(uint64_t number)
     assert_int_equal(counted.bytes, 0);
 }
 
-static void what_is_known_is_what_was_told_last(void **state)
+static void what_is_known_is_what_was_told_last(void **)
 {
-    (void)state;
     for (uint64_t number = 1; number <= RUNS; number++)
         run(number);
 }

@@ -45,9 +45,8 @@ static leasehold_group *group_of(const struct call *post, leasehold_group *const
     return strstr(post->body, "\"name\":\"g\"") ? groups[0] : groups[1];
 }
 
-static void only_one_is_tried_and_led_at_a_time(void **state)
+static void only_one_is_tried_and_led_at_a_time(void **)
 {
-    (void)state;
     struct script *w = script_open_with((const char *const[]){ "balance", "one", NULL });
     leasehold_group *groups[2] = { script_group(w, "g", LEASEHOLD_CANDIDATE), script_group(w, "h", LEASEHOLD_CANDIDATE) };
     nothing_there(w, "g");
@@ -88,9 +87,8 @@ static void only_one_is_tried_and_led_at_a_time(void **state)
     script_close(w);
 }
 
-static void the_balance_outlives_its_first_group(void **state)
+static void the_balance_outlives_its_first_group(void **)
 {
-    (void)state;
     struct script *w = script_open_with((const char *const[]){ "balance", "one", NULL });
     leasehold_group *groups[2] = { script_group(w, "g", LEASEHOLD_CANDIDATE), script_group(w, "h", LEASEHOLD_CANDIDATE) };
     const leasehold_event *e = NULL;
@@ -119,9 +117,8 @@ static void the_balance_outlives_its_first_group(void **state)
     script_close(w);
 }
 
-static void a_group_waits_for_its_second_lock(void **state)
+static void a_group_waits_for_its_second_lock(void **)
 {
-    (void)state;
     struct script *w = script_open_with((const char *const[]){ "balance", "one", NULL });
     leasehold_group *group = NULL, *second = NULL;
     assert_int_equal(leasehold_group_open(&group, w->s, "h", LEASEHOLD_CANDIDATE, NULL), 0);
@@ -157,9 +154,8 @@ static void a_group_waits_for_its_second_lock(void **state)
 #define POD(name)                                                                                                                          \
     "{\"kind\":\"Pod\",\"apiVersion\":\"v1\",\"metadata\":{\"name\":\"" name "\",\"uid\":\"" name "\",\"resourceVersion\":\"5\"}}"
 
-static void a_leader_releases_no_group_unasked(void **state)
+static void a_leader_releases_no_group_unasked(void **)
 {
-    (void)state;
     struct script *w = script_open_with((const char *const[]){ "balance", "even", "selector", "app=x", NULL });
     leasehold_group *groups[2] = { script_group(w, "g", LEASEHOLD_CANDIDATE), script_group(w, "h", LEASEHOLD_CANDIDATE) };
     script_answer(w, script_take(w, "GET", "labelSelector=app%3Dx"), 200,
@@ -243,9 +239,8 @@ static void close_slots(struct slots *s)
     script_close(s->script);
 }
 
-static void a_refused_lease_does_not_block_the_other_slot(void **state)
+static void a_refused_lease_does_not_block_the_other_slot(void **)
 {
-    (void)state;
     static const int statuses[] = { 403, 422, 429 };
     for (size_t i = 0; i < sizeof statuses / sizeof *statuses; i++) {
         for (int refused = 0; refused < 2; refused++) {
@@ -259,9 +254,8 @@ static void a_refused_lease_does_not_block_the_other_slot(void **state)
     }
 }
 
-static void a_leader_whose_lease_is_denied_leads_the_other_slot(void **state)
+static void a_leader_whose_lease_is_denied_leads_the_other_slot(void **)
 {
-    (void)state;
     struct slots s;
     open_slots(&s);
     serve(&s, 1);
@@ -273,9 +267,8 @@ static void a_leader_whose_lease_is_denied_leads_the_other_slot(void **state)
     close_slots(&s);
 }
 
-static void a_leader_keeps_its_slot_through_an_outage(void **state)
+static void a_leader_keeps_its_slot_through_an_outage(void **)
 {
-    (void)state;
     for (int seconds = 20; seconds < 32; seconds += 3) {
         struct slots s;
         open_slots(&s);
@@ -291,9 +284,8 @@ static void a_leader_keeps_its_slot_through_an_outage(void **state)
     }
 }
 
-static void a_write_that_may_still_be_applied_counts_as_the_one_slot(void **state)
+static void a_write_that_may_still_be_applied_counts_as_the_one_slot(void **)
 {
-    (void)state;
     struct slots s;
     open_slots(&s);
     s.refusal[0] = s.refusal[1] = 500;
@@ -307,9 +299,8 @@ static void a_write_that_may_still_be_applied_counts_as_the_one_slot(void **stat
     close_slots(&s);
 }
 
-static void without_balance_all_are_tried(void **state)
+static void without_balance_all_are_tried(void **)
 {
-    (void)state;
     struct script *w = script_open(NULL, NULL);
     leasehold_group *groups[2] = { script_group(w, "g", LEASEHOLD_CANDIDATE), script_group(w, "h", LEASEHOLD_CANDIDATE) };
     nothing_there(w, "g");
@@ -321,9 +312,8 @@ static void without_balance_all_are_tried(void **state)
     script_close(w);
 }
 
-static void sharing_evenly_wants_a_selector(void **state)
+static void sharing_evenly_wants_a_selector(void **)
 {
-    (void)state;
     leasehold_options *o = leasehold_options_new();
     assert_int_equal(leasehold_options_set(o, "balance", "even"), 0);
     assert_int_equal(leasehold_options_check(o), LEASEHOLD_ERR_SETTINGS);

@@ -62,9 +62,8 @@ static void follow(const char *holder, unsigned version)
     script_stream(w, watch, line);
 }
 
-static void the_pod_of_the_leader_is_asked_for(void **state)
+static void the_pod_of_the_leader_is_asked_for(void **)
 {
-    (void)state;
     begin("reports-0");
     script_answer(w, script_take(w, "GET", "/api/v1/namespaces/default/pods/reports-0"), 200, pod("reports-0", "10.1.2.3"));
     tells("reports-0", "10.1.2.3");
@@ -80,9 +79,8 @@ static void the_pod_of_the_leader_is_asked_for(void **state)
     end();
 }
 
-static void without_an_answer_there_is_none(void **state)
+static void without_an_answer_there_is_none(void **)
 {
-    (void)state;
     static const struct {
         int status;
         const char *body;
@@ -101,18 +99,16 @@ static void without_an_answer_there_is_none(void **state)
     end();
 }
 
-static void a_holder_that_is_no_pod_is_not_asked_for(void **state)
+static void a_holder_that_is_no_pod_is_not_asked_for(void **)
 {
-    (void)state;
     begin("Not A Pod/../x");
     script_nothing(w);
     tells("Not A Pod/../x", "");
     end();
 }
 
-static void the_newest_leader_counts(void **state)
+static void the_newest_leader_counts(void **)
 {
-    (void)state;
     begin("a");
     struct call *first = script_take(w, "GET", "/pods/a");
     follow("b", 6);
@@ -132,9 +128,8 @@ static void the_newest_leader_counts(void **state)
     script_close(w);
 }
 
-static void a_start_that_fails_is_no_address(void **state)
+static void a_start_that_fails_is_no_address(void **)
 {
-    (void)state;
     begin("a");
     script_answer(w, script_take(w, "GET", "/pods/a"), 200, pod("a", "10.0.0.1"));
     tells("a", "10.0.0.1");
@@ -145,9 +140,8 @@ static void a_start_that_fails_is_no_address(void **state)
     end();
 }
 
-static void who_does_not_ask_is_not_told(void **state)
+static void who_does_not_ask_is_not_told(void **)
 {
-    (void)state;
     w = script_open(NULL, NULL);
     g = script_group(w, "g", LEASEHOLD_OBSERVER);
     struct call *get = script_take(w, "GET", "/leases/g");
@@ -158,9 +152,8 @@ static void who_does_not_ask_is_not_told(void **state)
     end();
 }
 
-static void names_of_pods_in_holders(void **state)
+static void names_of_pods_in_holders(void **)
 {
-    (void)state;
     static const char *const cases[][2] = { { "a", "a" },    { "a_1b", "a" }, { "a-b.c_x_y", "a-b.c" },
                                             { "", NULL },    { "_x", NULL },  { "A", NULL },
                                             { "a b", NULL }, { "a/b", NULL }, { "\001observer", NULL } };

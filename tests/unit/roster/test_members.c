@@ -107,9 +107,8 @@ static void end(void)
     script_close(w);
 }
 
-static void members_are_listed_then_watched(void **state)
+static void members_are_listed_then_watched(void **)
 {
-    (void)state;
     begin();
     script_stream(w, watch, event("ADDED", pod("c", "1", 11, true)));
     tells("a b? c", "+c");
@@ -122,9 +121,8 @@ static void members_are_listed_then_watched(void **state)
     end();
 }
 
-static void a_pod_created_again_is_a_change(void **state)
+static void a_pod_created_again_is_a_change(void **)
 {
-    (void)state;
     begin();
     script_stream(w, watch, event("DELETED", pod("a", "1", 11, true)));
     script_stream(w, watch, event("ADDED", pod("a", "2", 12, true)));
@@ -133,9 +131,8 @@ static void a_pod_created_again_is_a_change(void **state)
     end();
 }
 
-static void unread_changes_collapse_and_none_is_lost(void **state)
+static void unread_changes_collapse_and_none_is_lost(void **)
 {
-    (void)state;
     begin();
     script_stream(w, watch, event("ADDED", pod("c", "1", 11, true)));
     script_stream(w, watch, event("ADDED", pod("d", "1", 12, true)));
@@ -148,9 +145,8 @@ static void unread_changes_collapse_and_none_is_lost(void **state)
     end();
 }
 
-static void a_snapshot_stays_as_it_was(void **state)
+static void a_snapshot_stays_as_it_was(void **)
 {
-    (void)state;
     begin();
     leasehold_members *m = NULL;
     size_t at = 99;
@@ -173,9 +169,8 @@ static void a_snapshot_stays_as_it_was(void **state)
     leasehold_members_unref(m);
 }
 
-static void pages_make_one_list(void **state)
+static void pages_make_one_list(void **)
 {
-    (void)state;
     open_with("selector", "app=x,tier=web");
     struct call *c = script_take(w, "GET", "/pods?limit=50&labelSelector=app%3Dx%2Ctier%3Dweb");
     script_answer(w, c, 200, list(10, "to+ken", pod("a", "1", 5, true)));
@@ -187,9 +182,8 @@ static void pages_make_one_list(void **state)
     end();
 }
 
-static void a_token_that_expired_begins_the_list_anew(void **state)
+static void a_token_that_expired_begins_the_list_anew(void **)
 {
-    (void)state;
     open_with(NULL, NULL);
     script_answer(w, script_take(w, "GET", "limit=50"), 200, list(10, "t", pod("a", "1", 5, true)));
     script_answer(w, script_take(w, "GET", "continue=t"), 410, script_status(410, "Expired", "the token is too old"));
@@ -201,9 +195,8 @@ static void a_token_that_expired_begins_the_list_anew(void **state)
     end();
 }
 
-static void nobody_is_told_once(void **state)
+static void nobody_is_told_once(void **)
 {
-    (void)state;
     open_with(NULL, NULL);
     script_answer(w, script_take(w, "GET", "limit=50"), 200, list(10, "", ""));
     tells("", "");
@@ -211,9 +204,8 @@ static void nobody_is_told_once(void **state)
     end();
 }
 
-static void a_broken_watch_is_resumed_where_it_was(void **state)
+static void a_broken_watch_is_resumed_where_it_was(void **)
 {
-    (void)state;
     begin();
     script_stream(w, watch, event("ADDED", pod("c", "1", 15, true)));
     tells("a b? c", "+c");
@@ -234,9 +226,8 @@ static void a_broken_watch_is_resumed_where_it_was(void **state)
     end();
 }
 
-static void a_version_that_is_gone_wants_a_list(void **state)
+static void a_version_that_is_gone_wants_a_list(void **)
 {
-    (void)state;
     for (int in_stream = 0; in_stream < 2; in_stream++) {
         begin();
         script_advance(w, 2000);
@@ -257,9 +248,8 @@ static void a_version_that_is_gone_wants_a_list(void **state)
 }
 
 /* The server accepts a watch from a version that it has not reached, and sends nothing. */
-static void a_revision_that_went_back_wants_a_list(void **state)
+static void a_revision_that_went_back_wants_a_list(void **)
 {
-    (void)state;
     begin();
     script_advance(w, 2000);
     script_fail(w, watch, TRANSPORT_BROKEN, "the connection broke");
@@ -278,9 +268,8 @@ static void a_revision_that_went_back_wants_a_list(void **state)
     end();
 }
 
-static void a_quiet_watch_wants_no_list(void **state)
+static void a_quiet_watch_wants_no_list(void **)
 {
-    (void)state;
     begin();
     for (int i = 0; i < 19; i++) { /* until just before the refresh */
         script_advance(w, 90001);
@@ -295,9 +284,8 @@ static void a_quiet_watch_wants_no_list(void **state)
     end();
 }
 
-static void a_silent_watch_is_given_up(void **state)
+static void a_silent_watch_is_given_up(void **)
 {
-    (void)state;
     begin();
     script_advance(w, 89000);
     script_nothing(w);
@@ -317,9 +305,8 @@ static void pass_minutes(int minutes)
     }
 }
 
-static void the_list_is_refreshed(void **state)
+static void the_list_is_refreshed(void **)
 {
-    (void)state;
     begin();
     pass_minutes(29);
     script_nothing(w);
@@ -334,9 +321,8 @@ static void the_list_is_refreshed(void **state)
     end();
 }
 
-static void the_refresh_can_be_turned_off(void **state)
+static void the_refresh_can_be_turned_off(void **)
 {
-    (void)state;
     static const char *const off[] = { "0", "0s", "-1s", "-30m" };
     for (size_t i = 0; i < sizeof off / sizeof *off; i++) {
         open_with("watch-refresh-interval", off[i]);
@@ -350,9 +336,8 @@ static void the_refresh_can_be_turned_off(void **state)
     }
 }
 
-static void only_the_ready_where_they_count(void **state)
+static void only_the_ready_where_they_count(void **)
 {
-    (void)state;
     char items[2000];
     open_with("member-pods", "ready");
     snprintf(items, sizeof items, "%s,%s", pod("a", "1", 5, true), pod("b", "1", 7, false));
@@ -374,9 +359,8 @@ static void warns(const char *part)
         fail_msg("'%s' says nothing of '%s'", leasehold_event_text(e), part);
 }
 
-static void what_is_forbidden_is_told_once_and_tried_again(void **state)
+static void what_is_forbidden_is_told_once_and_tried_again(void **)
 {
-    (void)state;
     open_with(NULL, NULL);
     for (int i = 0; i < 3; i++) {
         script_answer(w, script_take(w, "GET", "limit=50"), 403, script_status(403, "Forbidden", "pods is forbidden"));
@@ -400,9 +384,8 @@ static void what_is_forbidden_is_told_once_and_tried_again(void **state)
     end();
 }
 
-static void bad_answers_are_told(void **state)
+static void bad_answers_are_told(void **)
 {
-    (void)state;
     static const struct {
         int status;
         const char *body, *message;
@@ -438,9 +421,8 @@ static void bad_answers_are_told(void **state)
     end();
 }
 
-static void bad_servers_are_not_hammered(void **state)
+static void bad_servers_are_not_hammered(void **)
 {
-    (void)state;
     begin();
     script_advance(w, 2000);
     script_stream(w, watch, gone);
@@ -462,9 +444,8 @@ static void bad_servers_are_not_hammered(void **state)
     end();
 }
 
-static void a_start_that_fails_is_tried_again(void **state)
+static void a_start_that_fails_is_tried_again(void **)
 {
-    (void)state;
     w = script_open(NULL, NULL);
     w->refuse_starts = 1;
     assert_int_equal(leasehold_roster_open(&r, w->s, NULL), 0);
@@ -477,9 +458,8 @@ static void a_start_that_fails_is_tried_again(void **state)
 
 static int advised;
 
-static void count_advice(void *user, int level, const char *line)
+static void count_advice(void *, int level, const char *line)
 {
-    (void)user;
     advised += level == LEASEHOLD_LOG_WARNING && strstr(line, "watches do not arrive");
 }
 
@@ -506,9 +486,8 @@ static const char *hold_watches_back(bool lists_pass)
     return trace;
 }
 
-static void lists_replace_watches_that_are_held_back(void **state)
+static void lists_replace_watches_that_are_held_back(void **)
 {
-    (void)state;
     assert_string_equal(hold_watches_back(true), "wLwLwwLwwwwLwwwwLw");
     warns("no answer");
     tells("a", "-b");
@@ -517,9 +496,8 @@ static void lists_replace_watches_that_are_held_back(void **state)
     end();
 }
 
-static void a_server_that_hangs_gets_few_lists(void **state)
+static void a_server_that_hangs_gets_few_lists(void **)
 {
-    (void)state;
     assert_string_equal(hold_watches_back(false), "wLwLwwLwwwwLwwwwLw");
     assert_int_equal(advised, 0);
     script_advance(w, 5000);
@@ -527,9 +505,8 @@ static void a_server_that_hangs_gets_few_lists(void **state)
     end();
 }
 
-static void a_roster_without_a_stream_warns_and_lists(void **state)
+static void a_roster_without_a_stream_warns_and_lists(void **)
 {
-    (void)state;
     begin();
     script_advance(w, 2000);
     w->refuse_starts = 1;
@@ -541,9 +518,8 @@ static void a_roster_without_a_stream_warns_and_lists(void **state)
 }
 
 /* Each page takes 10 s, and the server keeps the token for five minutes. */
-static void a_slow_server_lists_5000_pods_in_few_pages(void **state)
+static void a_slow_server_lists_5000_pods_in_few_pages(void **)
 {
-    (void)state;
     open_with(NULL, NULL);
     for (long left = 5000, seconds = 0; left > 0; seconds += 10) {
         assert_true(seconds < 300);
@@ -556,9 +532,8 @@ static void a_slow_server_lists_5000_pods_in_few_pages(void **state)
     end();
 }
 
-static void the_same_settings_are_the_same_roster(void **state)
+static void the_same_settings_are_the_same_roster(void **)
 {
-    (void)state;
     begin();
     leasehold_roster *again = NULL, *other = NULL;
     leasehold_options *o = leasehold_options_new();
@@ -582,9 +557,8 @@ static void the_same_settings_are_the_same_roster(void **state)
     end();
 }
 
-static void given_up_and_opened_again_before_its_turn(void **state)
+static void given_up_and_opened_again_before_its_turn(void **)
 {
-    (void)state;
     begin();
     leasehold_roster_unref(r);
     assert_int_equal(leasehold_roster_open(&r, w->s, NULL), 0);
@@ -596,9 +570,8 @@ static void given_up_and_opened_again_before_its_turn(void **state)
     end();
 }
 
-static void a_service_that_stops_ends_it_and_what_is_known_stays(void **state)
+static void a_service_that_stops_ends_it_and_what_is_known_stays(void **)
 {
-    (void)state;
     leasehold_members *m = NULL;
     leasehold_roster *late = NULL;
     begin();
@@ -614,9 +587,8 @@ static void a_service_that_stops_ends_it_and_what_is_known_stays(void **state)
     leasehold_roster_unref(r);
 }
 
-static void an_event_outlives_its_roster(void **state)
+static void an_event_outlives_its_roster(void **)
 {
-    (void)state;
     begin();
     script_stream(w, watch, event("ADDED", pod("c", "1", 11, true)));
     const leasehold_event *e = script_event(w, LEASEHOLD_EVENT_MEMBERS_CHANGED);

@@ -11,9 +11,8 @@
 
 /* ---- the command line ---- */
 
-static void ignore_message(void *context, bool is_error, const char *message)
+static void ignore_message(void *, bool, const char *)
 {
-    (void)context, (void)is_error, (void)message;
 }
 
 static bool read_in_pod(struct command_line *line, const char *words, uint64_t pod)

@@ -42,7 +42,7 @@ bool deployment_is_complete(struct cluster *k)
 /* Spreads the Pods of one version over the nodes. A node that has just failed still gets Pods. */
 static struct node *schedule(struct cluster *k, const struct version *v)
 {
-    int counts[NODES] = { 0 }, best = cluster_random(k, NODES);
+    int counts[NODES] = {}, best = cluster_random(k, NODES);
     EACH_POD (pod, k)
         counts[pod->node - k->nodes] += pod->version == v && !pod->is_deleted;
     for (int i = 0; i < NODES; i++)

@@ -10,9 +10,8 @@
 enum { BAD_REQUEST = 400, UNAUTHORIZED = 401, FORBIDDEN = 403, TOO_MANY_REQUESTS = 429 };
 
 /* The tool's files refer to this function of the real host, which cannot be linked beside the test double. */
-bool connection_asks_plugin(leasehold_service *s)
+bool connection_asks_plugin(leasehold_service *)
 {
-    (void)s;
     return false;
 }
 
@@ -107,11 +106,10 @@ static const char *key_for(const struct copy *c, const char *text, size_t size)
     return c->line.config.election.without_key_file ? heirs_key(c->elector.service, text, size) : "";
 }
 
-static void send_datagram(void *copy, const char *to, const char *text, size_t size)
+static void send_datagram(void *copy, const char *, const char *text, size_t size)
 {
     const struct copy *c = copy;
     struct stage *s = c->stage;
-    (void)to;
     const char *key = reaches_peers(c) ? key_for(c, text, size) : NULL;
     if (!key)
         return;

@@ -5,7 +5,7 @@
 /* Takes over the reference to the body. */
 static void send(struct cluster *k, struct store_request request, json_t *body)
 {
-    struct store_answer answer = { 0 };
+    struct store_answer answer = {};
     struct world *w = host_enter(k->stage.server);
     request.resource = STORE_PODS;
     request.namespace_ = "default";

@@ -80,7 +80,7 @@ void stage_hang(struct stage *s, bool hangs)
 /* Takes over the reference to the body. */
 static void write_lease(struct stage *s, struct store_request request, json_t *body)
 {
-    struct store_answer answer = { 0 };
+    struct store_answer answer = {};
     struct world *w = host_enter(s->server);
     request.resource = STORE_LEASES;
     request.namespace_ = "default";

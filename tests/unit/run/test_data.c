@@ -18,17 +18,15 @@ enum { S = 1000, EMPTY_MS = 50, SAVE_MS = 3 * S, SETTLE_MS = 20 * S, PATIENCE_MS
 static struct stage stage;
 static struct copy *const a = &stage.copies[0], *const b = &stage.copies[1];
 
-static int open_stage(void **state)
+static int open_stage(void **)
 {
-    (void)state;
     stage = (struct stage){ .step_ms = 10 };
     stage_open(&stage);
     return 0;
 }
 
-static int close_stage(void **state)
+static int close_stage(void **)
 {
-    (void)state;
     stage_close(&stage);
     return 0;
 }

@@ -74,18 +74,16 @@ static void expect_row_of_default(const char *candidate, const char *words)
     command_line_free(&line);
 }
 
-static void run_has_the_times_of_the_manual(void **state)
+static void run_has_the_times_of_the_manual(void **)
 {
-    (void)state;
     expect_row_of_default("`run`, by default", "g");
     expect_row_of_default("`inject`, by default", "g --drain-timeout 30s");
     expect_rows_of_run("`run`", "");
     expect_rows_of_run("`run --on-outage=pause`", "--on-outage pause");
 }
 
-static void sidecar_and_library_have_the_times_of_the_manual(void **state)
+static void sidecar_and_library_have_the_times_of_the_manual(void **)
 {
-    (void)state;
     expect_rows_of_library("a library, `sidecar`, `candidate`", true);
     expect_rows_of_library("a library, `sidecar`, `candidate`", false);
 

@@ -66,9 +66,8 @@ static void release_good_version(void)
     assert_true(works(next));
 }
 
-static int close_stage(void **state)
+static int close_stage(void **)
 {
-    (void)state;
     has_hook = false;
     stage_close(&stage);
     return 0;
@@ -76,9 +75,8 @@ static int close_stage(void **state)
 
 /* ---- the restart ---- */
 
-static void a_former_leader_restarts_once_its_successor_is_healthy(void **state)
+static void a_former_leader_restarts_once_its_successor_is_healthy(void **)
 {
-    (void)state;
     begin("", "");
     transfer("b", 4 * S);
     assert_true(works(b) && a->runs);
@@ -90,9 +88,8 @@ static void a_former_leader_restarts_once_its_successor_is_healthy(void **state)
     assert_true(works(b) && a->runs);
 }
 
-static void a_successor_that_never_gets_healthy_costs_no_files(void **state)
+static void a_successor_that_never_gets_healthy_costs_no_files(void **)
 {
-    (void)state;
     begin(READINESS, READINESS);
     b->program.is_never_ready = true;
     transfer("b", LONG_MS);
@@ -101,9 +98,8 @@ static void a_successor_that_never_gets_healthy_costs_no_files(void **state)
     assert_int_equal(a->keeper.starts, 2);
 }
 
-static void an_outage_costs_no_files(void **state)
+static void an_outage_costs_no_files(void **)
 {
-    (void)state;
     begin("", "");
     copy_kill(b);
     stage_hang(&stage, true);
@@ -113,9 +109,8 @@ static void an_outage_costs_no_files(void **state)
     assert_true(works(a));
 }
 
-static void a_leader_that_has_missed_the_whole_next_term_restarts(void **state)
+static void a_leader_that_has_missed_the_whole_next_term_restarts(void **)
 {
-    (void)state;
     begin("", "");
     a->is_cut_from_server = true;
     stage_run(&stage, LONG_MS);
@@ -130,9 +125,8 @@ static void a_leader_that_has_missed_the_whole_next_term_restarts(void **state)
     assert_int_equal(stage_lease_record(&stage, "g").kind, RECORD_EMPTIED);
 }
 
-static void behind_another_revision_it_restarts_only_before_it_would_lead(void **state)
+static void behind_another_revision_it_restarts_only_before_it_would_lead(void **)
 {
-    (void)state;
     begin("", "");
     copy_kill(b);
     release_good_version();
@@ -166,9 +160,8 @@ static enum handover_answer answer_to_offer(void)
 }
 
 /* So `transfer` stops the leader only when the Pod can take over. */
-static void only_the_next_container_accepts_an_offer(void **state)
+static void only_the_next_container_accepts_an_offer(void **)
 {
-    (void)state;
     begin("", "");
     release_good_version();
     offer_to_a();
@@ -180,11 +173,10 @@ static void only_the_next_container_accepts_an_offer(void **state)
     assert_int_equal(answer_to_offer(), HANDOVER_ACCEPTED);
 }
 
-static void only_a_single_converted_worker_has_its_own_container(void **state)
+static void only_a_single_converted_worker_has_its_own_container(void **)
 {
     static const char *const others[] = { "g", "g --revision r --slots 1", "g --revision r --slots 2", "--one-of g,h --revision r" };
     static struct command_line line;
-    (void)state;
     for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
         assert_true(command_line_read(&line, others[i]));
         line.config.supervisor.in_application = true;
@@ -199,9 +191,8 @@ static void only_a_single_converted_worker_has_its_own_container(void **state)
 
 /* ---- with a preStop hook ---- */
 
-static void after_a_broken_release_a_standby_leads_and_not_the_drained_container(void **state)
+static void after_a_broken_release_a_standby_leads_and_not_the_drained_container(void **)
 {
-    (void)state;
     has_hook = true;
     begin(READINESS, READINESS);
     next->program.exits = true;
@@ -230,9 +221,8 @@ static void after_an_outage_the_only_pod_needs_a_new_container(void **state)
 
 /* ---- what the next container knows ---- */
 
-static void the_restart_does_not_undo_a_transfer(void **state)
+static void the_restart_does_not_undo_a_transfer(void **)
 {
-    (void)state;
     begin("--priority 5", "");
     transfer("b", HEALTHY_MS);
     assert_true(has_restarted(a));
@@ -247,18 +237,16 @@ static void the_restart_does_not_undo_a_transfer(void **state)
     assert_true(works(a));
 }
 
-static void without_a_local_lock_a_priority_postpones_the_restart(void **state)
+static void without_a_local_lock_a_priority_postpones_the_restart(void **)
 {
-    (void)state;
     begin("--priority 5", "");
     a->line.config.local_lock = NULL;
     transfer("b", LONG_MS);
     assert_true(works(b) && a->runs);
 }
 
-static void a_failing_check_postpones_the_restart(void **state)
+static void a_failing_check_postpones_the_restart(void **)
 {
-    (void)state;
     begin("--check c", "");
     a->program.fails_check = true;
     stage_run(&stage, LONG_MS);
@@ -281,9 +269,8 @@ static void expect_a_to_yield(void)
     assert_true(works(standby));
 }
 
-static void the_restart_does_not_forget_that_the_revision_is_being_replaced(void **state)
+static void the_restart_does_not_forget_that_the_revision_is_being_replaced(void **)
 {
-    (void)state;
     begin("", "");
     release_good_version();
     offer_to_a();
@@ -291,9 +278,8 @@ static void the_restart_does_not_forget_that_the_revision_is_being_replaced(void
     expect_a_to_yield();
 }
 
-static void a_trial_during_the_restart_counts(void **state)
+static void a_trial_during_the_restart_counts(void **)
 {
-    (void)state;
     begin("", "");
     transfer("b", HEALTHY_MS);
     assert_true(has_restarted(a));
@@ -312,26 +298,23 @@ static void fail_trial(struct program program, int ms)
     assert_false(works(next));
 }
 
-static void the_previous_leader_follows_a_worker_that_exits(void **state)
+static void the_previous_leader_follows_a_worker_that_exits(void **)
 {
-    (void)state;
     begin("", "");
     fail_trial((struct program){ .exits = true, .work_ms = S, .status = 1 }, S + S / 2);
     assert_true(works(a));
 }
 
-static void the_previous_leader_ends_an_overdue_trial(void **state)
+static void the_previous_leader_ends_an_overdue_trial(void **)
 {
-    (void)state;
     begin("", "");
     fail_trial((struct program){ .is_never_ready = true }, LONG_MS);
     assert_true(works(a));
     assert_int_equal(b->keeper.starts, 0);
 }
 
-static void the_previous_leader_follows_a_lost_trial(void **state)
+static void the_previous_leader_follows_a_lost_trial(void **)
 {
-    (void)state;
     begin("", "");
     start(next, "next", "two", "");
     stage_run(&stage, 3 * S);
@@ -342,9 +325,8 @@ static void the_previous_leader_follows_a_lost_trial(void **state)
 }
 
 /* With a read-only root, `a` keeps its container, but its volumes are older than those of `b`. */
-static void an_earlier_leader_does_not_go_first(void **state)
+static void an_earlier_leader_does_not_go_first(void **)
 {
-    (void)state;
     begin("", "");
     a->elector.rollout.settings.drops_old_files = b->elector.rollout.settings.drops_old_files = false;
     transfer("b", HEALTHY_MS);
@@ -354,9 +336,8 @@ static void an_earlier_leader_does_not_go_first(void **state)
     assert_int_equal(b->keeper.starts, 1);
 }
 
-static void without_the_previous_leader_another_pod_leads_a_second_later(void **state)
+static void without_the_previous_leader_another_pod_leads_a_second_later(void **)
 {
-    (void)state;
     begin("", "");
     next->program = (struct program){ .exits = true, .work_ms = S, .status = 1 };
     start(next, "next", "two", "");
@@ -367,9 +348,8 @@ static void without_the_previous_leader_another_pod_leads_a_second_later(void **
 }
 
 /* Both yield, and the failed Pod would win a race. */
-static void a_replaced_revision_goes_before_a_failed_one(void **state)
+static void a_replaced_revision_goes_before_a_failed_one(void **)
 {
-    (void)state;
     stage = (struct stage){ .seed = 0 };
     stage_open(&stage);
     c->is_cut_from_server = c->program.is_never_ready = true;
@@ -388,9 +368,8 @@ static void a_replaced_revision_goes_before_a_failed_one(void **state)
     assert_int_equal(c->keeper.starts, 1);
 }
 
-static void a_crash_of_a_proven_leader_delays_no_standby(void **state)
+static void a_crash_of_a_proven_leader_delays_no_standby(void **)
 {
-    (void)state;
     begin("", "");
     copy_terminate(a);
     stage_run(&stage, S / 4);

@@ -36,18 +36,16 @@ static void keep_line(const char *line)
     snprintf(logged + used, sizeof logged - used, "%s\n", line);
 }
 
-static int open_stage(void **state)
+static int open_stage(void **)
 {
-    (void)state;
     logged[0] = '\0';
     stage = (struct stage){ .on_log = keep_line };
     stage_open(&stage);
     return 0;
 }
 
-static int close_stage(void **state)
+static int close_stage(void **)
 {
-    (void)state;
     stage_close(&stage);
     return 0;
 }
@@ -77,9 +75,8 @@ static void lose_server(int ms)
 
 /* ---- waits that count in leases ---- */
 
-static void a_broken_release_is_tried_for_two_usual_leases(void **state)
+static void a_broken_release_is_tried_for_two_usual_leases(void **)
 {
-    (void)state;
     start(a, GROWN READINESS " --revision old");
     b->program.is_never_ready = true;
     copy_start(&stage, b, "b", GROWN READINESS " --revision new --trial-timeout 30s");
@@ -90,9 +87,8 @@ static void a_broken_release_is_tried_for_two_usual_leases(void **state)
     EXPECT(b->line.config.rollout.lease_ns == USUAL_LEASE_MS * NS_PER_MS);
 }
 
-static void a_higher_priority_waits_for_two_usual_leases(void **state)
+static void a_higher_priority_waits_for_two_usual_leases(void **)
 {
-    (void)state;
     start(a, GROWN);
     copy_start(&stage, b, "b", GROWN " --priority 1");
     stage_run(&stage, 2 * USUAL_LEASE_MS - S);
@@ -106,9 +102,8 @@ static bool is_ready(const struct copy *copy)
     return rollout_is_ready(copy->elector.elections[0], false, why);
 }
 
-static void a_leader_is_stranded_after_the_usual_lease(void **state)
+static void a_leader_is_stranded_after_the_usual_lease(void **)
 {
-    (void)state;
     start(a, GROWN " --unready-if-stranded");
     lose_server(USUAL_LEASE_MS - 2 * RETRY_MS);
     EXPECT(is_ready(a));
@@ -117,9 +112,8 @@ static void a_leader_is_stranded_after_the_usual_lease(void **state)
     EXPECT(!is_ready(a));
 }
 
-static void a_leader_that_still_saves_is_not_stranded(void **state)
+static void a_leader_that_still_saves_is_not_stranded(void **)
 {
-    (void)state;
     a->program.stop_ms = SAVE_MS;
     start(a, "g --stop-timeout 280s --unready-if-stranded");
     a->is_cut_from_server = true;
@@ -128,9 +122,8 @@ static void a_leader_that_still_saves_is_not_stranded(void **state)
     AWAIT(!is_ready(a), USUAL_LEASE_MS);
 }
 
-static void what_a_crashed_worker_leaves_behind_has_the_usual_time(void **state)
+static void what_a_crashed_worker_leaves_behind_has_the_usual_time(void **)
 {
-    (void)state;
     a->program = (struct program){ .exits = true, .work_ms = 3 * CALM_MS, .status = 1, .descendants_ms = 600 * S };
     start(a, GROWN);
     start(b, GROWN);
@@ -161,9 +154,8 @@ static void a_loading_former_leader_releases_its_lock(void **state)
     printf("without work after an outage: %d ms at most\n", (int)longest_ms);
 }
 
-static void a_loading_former_leader_leads_again_if_it_is_alone(void **state)
+static void a_loading_former_leader_leads_again_if_it_is_alone(void **)
 {
-    (void)state;
     a->program.load_ms = SAVE_MS;
     start(a, GROWN " --warm --warm-announces");
     AWAIT(serves(a), SAVE_MS);
@@ -171,9 +163,8 @@ static void a_loading_former_leader_leads_again_if_it_is_alone(void **state)
     AWAIT(serves(a), SAVE_MS);
 }
 
-static void a_leader_that_resigns_in_an_outage_releases_its_lock_after_it(void **state)
+static void a_leader_that_resigns_in_an_outage_releases_its_lock_after_it(void **)
 {
-    (void)state;
     start(a, GROWN);
     start(b, GROWN);
     leasehold_testing_cut(stage.server, true);
@@ -193,9 +184,8 @@ static void another_former_leader_leads_again(void **state)
 /* ---- a failing --check ---- */
 
 /* The stop takes longer than the lease, so the leader must renew meanwhile. */
-static void a_failing_check_gives_the_drain_timeout(void **state)
+static void a_failing_check_gives_the_drain_timeout(void **)
 {
-    (void)state;
     start(a, "g --stop-timeout 4s" CHECK);
     start(b, "g --stop-timeout 4s");
     a->program = (struct program){ .fails_check = true, .stop_ms = 600 * S };
@@ -205,9 +195,8 @@ static void a_failing_check_gives_the_drain_timeout(void **state)
     AWAIT(works(b), 2 * S);
 }
 
-static void the_hook_shares_that_time(void **state)
+static void the_hook_shares_that_time(void **)
 {
-    (void)state;
     assert_int_equal(setenv(PRE_STOP_VARIABLE, "{\"exec\":{\"command\":[\"h\"]}}", 1), 0);
     start(a, "g" CHECK);
     assert_int_equal(unsetenv(PRE_STOP_VARIABLE), 0);
@@ -218,9 +207,8 @@ static void the_hook_shares_that_time(void **state)
     AWAIT(!works(a), 7 * S);
 }
 
-static void a_failing_check_ends_a_run_with_once(void **state)
+static void a_failing_check_ends_a_run_with_once(void **)
 {
-    (void)state;
     start(a, "g --once" CHECK);
     a->program.fails_check = true;
     AWAIT(!a->runs, CALM_MS);
@@ -229,9 +217,8 @@ static void a_failing_check_ends_a_run_with_once(void **state)
 
 /* ---- what does grow ---- */
 
-static void the_wait_on_an_empty_lease_is_logged(void **state)
+static void the_wait_on_an_empty_lease_is_logged(void **)
 {
-    (void)state;
     stage_create_lease(&stage, "g");
     copy_start(&stage, a, "a", "g --outlive 10m --outlive-key-file /unused");
     stage_run(&stage, 36 * S);

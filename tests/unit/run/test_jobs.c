@@ -24,18 +24,16 @@ static void read_line(const char *line)
     has_warned_of_lease |= strstr(line, "a takeover takes the longer one") != NULL;
 }
 
-static int open_stage(void **state)
+static int open_stage(void **)
 {
-    (void)state;
     stage = (struct stage){ .on_log = read_line };
     has_warned_of_lease = false;
     stage_open(&stage);
     return 0;
 }
 
-static int close_stage(void **state)
+static int close_stage(void **)
 {
-    (void)state;
     stage_close(&stage);
     return 0;
 }
@@ -83,9 +81,8 @@ static bool b_was_silent(void)
 
 /* ---- skipped starts ---- */
 
-static void a_skipped_start_has_the_status_of_its_run(void **state)
+static void a_skipped_start_has_the_status_of_its_run(void **)
 {
-    (void)state;
     begin_job(JOB, (struct program){ .exits = true, .work_ms = 2 * S, .status = 3 });
     pass(2 * S);
 
@@ -99,9 +96,8 @@ static void a_skipped_start_has_the_status_of_its_run(void **state)
     EXPECT(b_has_skipped(9));
 }
 
-static void an_edited_status_is_no_success(void **state)
+static void an_edited_status_is_no_success(void **)
 {
-    (void)state;
     static const int statuses[][2] = { { -1, INTERRUPTED }, { 0, INTERRUPTED }, { 1, 1 }, { 255, 255 }, { 256, INTERRUPTED } };
     for (size_t i = 0; i < sizeof statuses / sizeof *statuses; i++) {
         struct job job = { .tick = { .interval_us = 1, .end = ONCE_EVERY_UNSUCCESSFUL } };
@@ -110,18 +106,16 @@ static void an_edited_status_is_no_success(void **state)
     }
 }
 
-static void a_start_beside_a_running_job_is_silent(void **state)
+static void a_start_beside_a_running_job_is_silent(void **)
 {
-    (void)state;
     begin_job(JOB, (struct program){ .exits = false });
     start(b, JOB " --lease-duration 15s"); /* a candidate would warn of the longer lease */
     pass(RENEWAL_MS);
     EXPECT(b_was_silent() && !has_warned_of_lease);
 }
 
-static void a_start_waits_for_a_job_that_survives_an_outage(void **state)
+static void a_start_waits_for_a_job_that_survives_an_outage(void **)
 {
-    (void)state;
     begin_job(JOB, (struct program){ .exits = false });
     start(b, JOB);
     EXPECT(b->runs);
@@ -130,9 +124,8 @@ static void a_start_waits_for_a_job_that_survives_an_outage(void **state)
     EXPECT(fake_keeper_works(&a->keeper) && b_was_silent());
 }
 
-static void a_start_that_is_cut_off_does_not_blame_the_job(void **state)
+static void a_start_that_is_cut_off_does_not_blame_the_job(void **)
 {
-    (void)state;
     begin_job(JOB, (struct program){ .exits = true, .work_ms = 10 * S });
     start(b, JOB);
     b->is_cut_from_server = true;
@@ -144,9 +137,8 @@ static void a_start_that_is_cut_off_does_not_blame_the_job(void **state)
     EXPECT(b_was_silent());
 }
 
-static void the_retry_of_a_killed_job_fails_and_does_not_repeat_it(void **state)
+static void the_retry_of_a_killed_job_fails_and_does_not_repeat_it(void **)
 {
-    (void)state;
     begin_job(JOB, (struct program){ .exits = false });
     copy_kill(a);
     start(b, JOB);
@@ -157,9 +149,8 @@ static void the_retry_of_a_killed_job_fails_and_does_not_repeat_it(void **state)
     EXPECT(b_has_skipped(INTERRUPTED) && b->elector.job.tick.reason.result == ONCE_EVERY_LOST);
 }
 
-static void a_retry_that_is_evicted_while_it_watches_is_no_success(void **state)
+static void a_retry_that_is_evicted_while_it_watches_is_no_success(void **)
 {
-    (void)state;
     begin_job(JOB, (struct program){ .exits = false });
     copy_kill(a);
     start(b, JOB);
@@ -177,9 +168,8 @@ static void a_retry_that_is_evicted_while_it_watches_is_no_success(void **state)
 }
 
 /* Without --rerun, it would have exited with 0 by now. */
-static void a_start_that_waits_to_rerun_exits_with_0_at_term(void **state)
+static void a_start_that_waits_to_rerun_exits_with_0_at_term(void **)
 {
-    (void)state;
     begin_job(JOB " --rerun", (struct program){ .exits = false });
     start(b, JOB " --rerun");
     pass(2 * RENEWAL_MS);
@@ -201,22 +191,19 @@ static void skips_as_busy(const char *holder)
     EXPECT(b_has_skipped(0));
 }
 
-static void a_start_that_an_earlier_run_keeps_from_running_fails(void **state)
+static void a_start_that_an_earlier_run_keeps_from_running_fails(void **)
 {
-    (void)state;
     skips_as_busy("g --once-every 1m");
 }
 
-static void a_start_that_a_daemon_keeps_from_running_fails(void **state)
+static void a_start_that_a_daemon_keeps_from_running_fails(void **)
 {
-    (void)state;
     skips_as_busy("g");
 }
 
 /* An operator frees the lock. */
-static void a_start_that_watches_never_takes_a_free_lock(void **state)
+static void a_start_that_watches_never_takes_a_free_lock(void **)
 {
-    (void)state;
     begin_job(JOB, (struct program){ .exits = false });
     copy_kill(a);
     start(b, JOB);
@@ -226,9 +213,8 @@ static void a_start_that_watches_never_takes_a_free_lock(void **state)
 }
 
 /* Kubernetes starts the retry while the evicted Pod still stops. */
-static void the_retry_of_an_evicted_job_waits_for_its_result(void **state)
+static void the_retry_of_an_evicted_job_waits_for_its_result(void **)
 {
-    (void)state;
     begin_job(JOB, (struct program){ .stop_ms = 20 * S });
     copy_terminate(a);
     pass(10 * S);
@@ -240,9 +226,8 @@ static void the_retry_of_an_evicted_job_waits_for_its_result(void **state)
     EXPECT(b_has_skipped(INTERRUPTED) && b->elector.job.tick.reason.result == ONCE_EVERY_INTERRUPTED);
 }
 
-static void an_evicted_job_that_heeds_the_signal_is_repeated_despite_status_0(void **state)
+static void an_evicted_job_that_heeds_the_signal_is_repeated_despite_status_0(void **)
 {
-    (void)state;
     begin_job(JOB " --rerun", (struct program){ .exits = true, .work_ms = 5 * S, .stop_ms = 20 * S });
     start(b, JOB " --rerun");
     copy_terminate(a);
@@ -250,9 +235,8 @@ static void an_evicted_job_that_heeds_the_signal_is_repeated_despite_status_0(vo
     EXPECT(a->keeper.wait_status == 0 && has_exited(a, INTERRUPTED) && b->keeper.starts == 1);
 }
 
-static void a_job_that_ignores_the_signal_of_a_handover_has_succeeded(void **state)
+static void a_job_that_ignores_the_signal_of_a_handover_has_succeeded(void **)
 {
-    (void)state;
     begin_job(JOB, (struct program){ .exits = true, .work_ms = 15 * S, .ignores_stop_signal = true });
     pass(2 * RENEWAL_MS);
     stage_request_handover(&stage, "g", "b");
@@ -260,9 +244,8 @@ static void a_job_that_ignores_the_signal_of_a_handover_has_succeeded(void **sta
     EXPECT(a->keeper.signals == 1 && has_exited(a, 0) && a->elector.job.tick.own.result == ONCE_EVERY_SUCCEEDED);
 }
 
-static void an_evicted_job_that_ignores_the_signal_has_succeeded(void **state)
+static void an_evicted_job_that_ignores_the_signal_has_succeeded(void **)
 {
-    (void)state;
     begin_job(JOB, (struct program){ .exits = true, .work_ms = 15 * S, .ignores_stop_signal = true });
     copy_terminate(a);
     start(b, JOB);
@@ -270,9 +253,8 @@ static void an_evicted_job_that_ignores_the_signal_has_succeeded(void **state)
     EXPECT(has_exited(a, 0) && b_was_silent());
 }
 
-static void a_start_does_not_wait_for_ever_for_a_job_that_stops(void **state)
+static void a_start_does_not_wait_for_ever_for_a_job_that_stops(void **)
 {
-    (void)state;
     begin_job("g --once-every 20s --drain-timeout 10m", (struct program){ .stop_ms = 300 * S });
     copy_terminate(a);
     start(b, "g --once-every 20s");
@@ -284,9 +266,8 @@ static void a_start_does_not_wait_for_ever_for_a_job_that_stops(void **state)
 
 #define LONG_NAME "a-cron-job-whose-name-has-as-many-letters-as-allowed-29000"
 
-static void the_name_of_a_pod_shows_its_job(void **state)
+static void the_name_of_a_pod_shows_its_job(void **)
 {
-    (void)state;
     static const char *const cases[][2] = {
         { "", "" },
         { "report-29000000-x7k2p", "report-29000000-" },
@@ -322,18 +303,16 @@ static void begin_in_one_job(const char *words, struct program program)
     EXPECT(b->runs);
 }
 
-static void a_pod_of_the_same_job_reports_the_interruption(void **state)
+static void a_pod_of_the_same_job_reports_the_interruption(void **)
 {
-    (void)state;
     begin_in_one_job(JOB, (struct program){ .exits = false });
     copy_terminate(a);
     pass(S);
     EXPECT(b_has_skipped(INTERRUPTED));
 }
 
-static void a_pod_of_the_same_job_waits_for_a_long_job(void **state)
+static void a_pod_of_the_same_job_waits_for_a_long_job(void **)
 {
-    (void)state;
     begin_in_one_job("g --once-every 20s", (struct program){ .exits = true, .work_ms = 200 * S });
     pass(180 * S);
     EXPECT(b->runs);
@@ -341,9 +320,8 @@ static void a_pod_of_the_same_job_waits_for_a_long_job(void **state)
     EXPECT(has_exited(a, 0) && b_was_silent());
 }
 
-static void a_pod_of_the_same_job_repeats_even_a_long_job(void **state)
+static void a_pod_of_the_same_job_repeats_even_a_long_job(void **)
 {
-    (void)state;
     begin_in_one_job("g --once-every 20s --rerun", (struct program){ .exits = false });
     pass(180 * S);
     copy_terminate(a);
@@ -351,18 +329,16 @@ static void a_pod_of_the_same_job_repeats_even_a_long_job(void **state)
     EXPECT(b->keeper.starts == 1);
 }
 
-static void a_pod_of_the_same_job_is_no_success_at_term(void **state)
+static void a_pod_of_the_same_job_is_no_success_at_term(void **)
 {
-    (void)state;
     begin_in_one_job(JOB " --rerun", (struct program){ .exits = false });
     copy_terminate(b);
     pass(S);
     EXPECT(b_has_skipped(INTERRUPTED));
 }
 
-static void a_pod_of_the_same_job_does_not_wait_for_ever_in_an_outage(void **state)
+static void a_pod_of_the_same_job_does_not_wait_for_ever_in_an_outage(void **)
 {
-    (void)state;
     begin_in_one_job("g --once-every 20s", (struct program){ .exits = false });
     b->is_cut_from_server = true;
     pass(2 * LEASE_MS);
@@ -378,9 +354,8 @@ static void a_pod_of_another_job_does_not_wait(void **state)
 
 /* ---- outages ---- */
 
-static void a_job_survives_an_outage_of_half_a_minute(void **state)
+static void a_job_survives_an_outage_of_half_a_minute(void **)
 {
-    (void)state;
     begin_job(JOB, (struct program){ .exits = true, .work_ms = 60 * S });
     outage(32 * S);
     pass(30 * S);
@@ -388,9 +363,8 @@ static void a_job_survives_an_outage_of_half_a_minute(void **state)
 }
 
 /* The server is back while the job stops. */
-static void a_job_that_an_outage_stops_has_not_succeeded(void **state)
+static void a_job_that_an_outage_stops_has_not_succeeded(void **)
 {
-    (void)state;
     begin_job(JOB " --rerun", (struct program){ .exits = true, .work_ms = 13 * S, .stop_ms = 20 * S });
     outage(10 * S);
     EXPECT(a->keeper.signals == 1);
@@ -402,18 +376,16 @@ static void a_job_that_an_outage_stops_has_not_succeeded(void **state)
     EXPECT(b->keeper.starts == 1);
 }
 
-static void a_job_whose_filter_an_outage_cuts_has_not_succeeded(void **state)
+static void a_job_whose_filter_an_outage_cuts_has_not_succeeded(void **)
 {
-    (void)state;
     begin_job(JOB " --rerun", (struct program){ .exits = true, .work_ms = 9 * S, .descendants_ms = 60 * S });
     outage(14 * S);
     pass(15 * S);
     EXPECT(a->keeper.signals == 0 && has_exited(a, INTERRUPTED) && a->elector.job.tick.own.result == ONCE_EVERY_INTERRUPTED);
 }
 
-static void a_job_whose_filter_ends_in_an_outage_has_succeeded(void **state)
+static void a_job_whose_filter_ends_in_an_outage_has_succeeded(void **)
 {
-    (void)state;
     begin_job(JOB " --rerun", (struct program){ .exits = true, .work_ms = 2 * S, .descendants_ms = 3 * S });
     outage(20 * S);
     pass(5 * S);
@@ -422,9 +394,8 @@ static void a_job_whose_filter_ends_in_an_outage_has_succeeded(void **state)
 }
 
 /* The other machine reaches the server, and takes the lock as soon as the lease has expired. */
-static void a_job_whose_stray_process_an_outage_ends_has_succeeded(void **state)
+static void a_job_whose_stray_process_an_outage_ends_has_succeeded(void **)
 {
-    (void)state;
     begin_job(JOB " --rerun", (struct program){ .exits = true, .work_ms = 2 * S, .descendants_ms = 600 * S, .leaves_strays = true });
     pass(5 * S);
     a->is_cut_from_server = true;

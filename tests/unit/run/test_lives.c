@@ -414,32 +414,28 @@ static void live_from(unsigned first)
     assert_int_equal(broken, 0);
 }
 
-static void rollouts_keep_their_promises(void **state)
+static void rollouts_keep_their_promises(void **)
 {
-    (void)state;
     live_from(first_seed);
 }
 
-static void warm_rollouts_keep_them_too(void **state)
+static void warm_rollouts_keep_them_too(void **)
 {
-    (void)state;
     live_from(WARM_SEEDS);
 }
 
-static void restarts_for_old_files_break_no_promise(void **state)
+static void restarts_for_old_files_break_no_promise(void **)
 {
-    (void)state;
     live_from(WRITABLE_SEEDS);
 }
 
-static void a_flaky_server_breaks_no_promise(void **state)
+static void a_flaky_server_breaks_no_promise(void **)
 {
-    (void)state;
     live_from(FLAKY_SEEDS);
 }
 
 /* A change of the model or of the timing gives these seeds other lives. The mutations show whether they still have their effect. */
-static void rare_lives_keep_them_too(void **state)
+static void rare_lives_keep_them_too(void **)
 {
     static const unsigned seeds[] = {
         142,   /* another container never gets ready */
@@ -466,7 +462,6 @@ static void rare_lives_keep_them_too(void **state)
         WARM_SEEDS + 32,  /* a superseded Pod is prepared after an outage, and the leader's program still loads */
         WARM_SEEDS + 282, /* the same with a Pod that has failed its trial */
     };
-    (void)state;
     for (size_t i = 0; i < sizeof seeds / sizeof *seeds; i++) {
         live(seeds[i], true);
         assert_false(life.promises.is_broken);
@@ -474,9 +469,8 @@ static void rare_lives_keep_them_too(void **state)
 }
 
 /* The trial is long, so that the checker counts on the new standbys. */
-static void old_pods_do_not_follow_an_evicted_new_leader(void **state)
+static void old_pods_do_not_follow_an_evicted_new_leader(void **)
 {
-    (void)state;
     life = (struct life){ .cluster = { .stage.seed = 1, .replicas = 3, .surge = 3, .groups = 1, .healthy_after_ms = 18 * SECOND } };
     cluster_open(k);
     promises_open(&life.promises, k, counts);
@@ -496,9 +490,8 @@ static void old_pods_do_not_follow_an_evicted_new_leader(void **state)
 }
 
 /* The lock of a lost leader sends no record, so the new Pods must learn at the other slot that they have had their trial. */
-static void a_tried_version_leaves_the_slot_of_a_lost_leader(void **state)
+static void a_tried_version_leaves_the_slot_of_a_lost_leader(void **)
 {
-    (void)state;
     for (unsigned seed = 1; seed <= 4; seed++) {
         life = (struct life){ .cluster = { .stage.seed = seed, .replicas = 3, .surge = 3, .groups = 2, .healthy_after_ms = 18 * SECOND } };
         k->has_short_lease = true;

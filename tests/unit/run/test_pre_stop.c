@@ -28,9 +28,8 @@ static struct copy *const a = &stage.copies[0], *const b = &stage.copies[1];
 static bool has_hook;
 static const char *times;
 
-static int open_stage(void **state)
+static int open_stage(void **)
 {
-    (void)state;
     stage = (struct stage){ .seed = 0 };
     stage_open(&stage);
     has_hook = true;
@@ -38,9 +37,8 @@ static int open_stage(void **state)
     return 0;
 }
 
-static int close_stage(void **state)
+static int close_stage(void **)
 {
-    (void)state;
     stage_close(&stage);
     return 0;
 }
@@ -99,18 +97,16 @@ static void expect_hook_and_then_signal(void)
 
 /* ---- stops without the hook ---- */
 
-static void without_a_hook_a_handover_signals_at_once(void **state)
+static void without_a_hook_a_handover_signals_at_once(void **)
 {
-    (void)state;
     has_hook = false;
     start_two("", (struct program){ .hook_ms = HOOK_MS });
     begin_handover();
     EXPECT(a->keeper.hooks == 0 && a->keeper.signals == 1);
 }
 
-static void the_kubelet_has_run_the_hook_before_its_term(void **state)
+static void the_kubelet_has_run_the_hook_before_its_term(void **)
 {
-    (void)state;
     start_two("", (struct program){ .hook_ms = HOOK_MS, .stop_ms = S });
     copy_terminate(a);
     EXPECT(a->keeper.signals == 1);
@@ -119,9 +115,8 @@ static void the_kubelet_has_run_the_hook_before_its_term(void **state)
     EXPECT(a->keeper.hooks == 0 && a->keeper.signals == 1);
 }
 
-static void a_program_on_standby_gets_no_hook(void **state)
+static void a_program_on_standby_gets_no_hook(void **)
 {
-    (void)state;
     start_two("--warm", (struct program){ .hook_ms = HOOK_MS });
     copy_terminate(b);
     AWAIT(!b->runs);
@@ -130,17 +125,15 @@ static void a_program_on_standby_gets_no_hook(void **state)
 
 /* ---- the causes of a stop ---- */
 
-static void it_runs_when_the_pod_ends(void **state)
+static void it_runs_when_the_pod_ends(void **)
 {
-    (void)state;
     start_two("", (struct program){ .hook_ms = HOOK_MS });
     fake_keeper_announce_end(&a->keeper);
     expect_hook_and_then_signal();
 }
 
-static void it_runs_in_a_standby_only_with_warm(void **state)
+static void it_runs_in_a_standby_only_with_warm(void **)
 {
-    (void)state;
     for (int is_warm = 0; is_warm < 2; is_warm++) {
         begin_anew();
         start_two(is_warm ? "--warm" : "", (struct program){ .hook_ms = HOOK_MS });
@@ -152,9 +145,8 @@ static void it_runs_in_a_standby_only_with_warm(void **state)
     }
 }
 
-static void it_runs_in_an_outage(void **state)
+static void it_runs_in_an_outage(void **)
 {
-    (void)state;
     for (int is_elector_stalled = 0; is_elector_stalled < 2; is_elector_stalled++) {
         begin_anew();
         times = "";
@@ -165,10 +157,9 @@ static void it_runs_in_an_outage(void **state)
     }
 }
 
-static void it_runs_before_a_transfer(void **state)
+static void it_runs_before_a_transfer(void **)
 {
     static const char *const options[] = { "", "--warm", "--on-outage pause", "--cleanup c", "--once" };
-    (void)state;
     for (size_t i = 0; i < sizeof options / sizeof *options; i++) {
         begin_anew();
         stage.about = options[i];
@@ -178,9 +169,8 @@ static void it_runs_before_a_transfer(void **state)
     }
 }
 
-static void it_runs_once_for_both_leases_of_slot_0(void **state)
+static void it_runs_once_for_both_leases_of_slot_0(void **)
 {
-    (void)state;
     start_two("--slots 1", (struct program){ .hook_ms = HOOK_MS });
     begin_handover();
     expect_hook_and_then_signal();
@@ -195,38 +185,33 @@ static void expect_hook_before_takeover(const char *of_a, const char *of_b)
     expect_hook_and_then_signal();
 }
 
-static void it_runs_before_a_trial(void **state)
+static void it_runs_before_a_trial(void **)
 {
-    (void)state;
     expect_hook_before_takeover("--revision old", "--revision new");
 }
 
-static void it_runs_before_a_higher_priority_leads(void **state)
+static void it_runs_before_a_higher_priority_leads(void **)
 {
-    (void)state;
     expect_hook_before_takeover("", "--priority 10");
 }
 
-static void it_runs_after_a_failed_probe(void **state)
+static void it_runs_after_a_failed_probe(void **)
 {
-    (void)state;
     start_two(LIVENESS "}", (struct program){ .hook_ms = HOOK_MS });
     a->program.fails_liveness = true;
     expect_hook_and_then_signal();
     EXPECT(!a->runs && a->exit_code == EXIT_FAILED);
 }
 
-static void it_runs_after_a_failed_check(void **state)
+static void it_runs_after_a_failed_check(void **)
 {
-    (void)state;
     start_two("--check c", (struct program){ .hook_ms = HOOK_MS });
     a->program.fails_check = true;
     expect_hook_and_then_signal();
 }
 
-static void it_runs_in_each_term(void **state)
+static void it_runs_in_each_term(void **)
 {
-    (void)state;
     start_two("", (struct program){ .hook_ms = HOOK_MS });
     for (int term = 1; term <= 2; term++) {
         stage_request_handover(&stage, "g", "b");
@@ -249,18 +234,16 @@ static void expect_kill_after(int ms)
     EXPECT(!works(a) || a->keeper.starts == 2);
 }
 
-static void the_signal_begins_a_new_grace_period(void **state)
+static void the_signal_begins_a_new_grace_period(void **)
 {
-    (void)state;
     start_two("", (struct program){ .hook_ms = 12 * S, .stop_ms = ENDLESS_MS });
     begin_handover();
     expect_kill_after(12 * S + (int)(SUPERVISOR_HOOK_GAP_NS / NS_PER_MS) + 20 * S);
 }
 
 /* The lease is renewed meanwhile. */
-static void a_hook_that_hangs_leaves_a_whole_grace_period(void **state)
+static void a_hook_that_hangs_leaves_a_whole_grace_period(void **)
 {
-    (void)state;
     start_two("", (struct program){ .hook_ms = ENDLESS_MS, .stop_ms = ENDLESS_MS });
     begin_handover();
     pass(20 * S - AT_ONCE_MS);
@@ -268,9 +251,8 @@ static void a_hook_that_hangs_leaves_a_whole_grace_period(void **state)
     expect_kill_after(AT_ONCE_MS + 20 * S);
 }
 
-static void the_grace_period_of_a_probe_limits_it(void **state)
+static void the_grace_period_of_a_probe_limits_it(void **)
 {
-    (void)state;
     start_two(LIVENESS ",\"terminationGracePeriodSeconds\":5}", (struct program){ .hook_ms = ENDLESS_MS, .stop_ms = ENDLESS_MS });
     a->program.fails_liveness = true;
     AWAIT(a->keeper.hooks == 1);
@@ -285,7 +267,7 @@ static int ms_until_signal(void)
 }
 
 /* Hook and worker hang. Each has its time, and up to a second more, since the lease has whole seconds. */
-static void in_an_outage_the_lease_fits_hook_and_worker(void **state)
+static void in_an_outage_the_lease_fits_hook_and_worker(void **)
 {
     static const struct {
         const char *times;
@@ -295,7 +277,6 @@ static void in_an_outage_the_lease_fits_hook_and_worker(void **state)
         { " --drain-timeout 280s", 297, 0, 279 * S },   { " --stop-timeout 20s", 32, 9 * S, 9 * S },
         { " --lease-duration 15s", 15, 1800, 1800 },
     };
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         begin_anew();
         stage.about = times = cases[i].times;
@@ -310,9 +291,8 @@ static void in_an_outage_the_lease_fits_hook_and_worker(void **state)
     }
 }
 
-static void if_the_server_returns_both_have_the_drain_timeout(void **state)
+static void if_the_server_returns_both_have_the_drain_timeout(void **)
 {
-    (void)state;
     start_two("", (struct program){ .hook_ms = ENDLESS_MS, .stop_ms = ENDLESS_MS });
     leasehold_testing_cut(stage.server, true);
     AWAIT(a->keeper.hooks == 1);
@@ -331,9 +311,8 @@ static void begin_endless_hook(const char *options, int stop_ms)
     EXPECT(a->keeper.hooks == 1 && a->keeper.signals == 0);
 }
 
-static void a_hook_that_ends_the_worker_does_not_end_the_run(void **state)
+static void a_hook_that_ends_the_worker_does_not_end_the_run(void **)
 {
-    (void)state;
     start_two("", (struct program){ .hook_ms = S, .hook_ends_it = true, .descendants_ms = S });
     begin_handover();
     AWAIT(works(b));
@@ -341,10 +320,9 @@ static void a_hook_that_ends_the_worker_does_not_end_the_run(void **state)
     EXPECT(a->runs && a->keeper.signals == 0);
 }
 
-static void an_outage_leaves_the_whole_stop_timeout(void **state)
+static void an_outage_leaves_the_whole_stop_timeout(void **)
 {
     static const char *const options[] = { "", "--on-outage pause" };
-    (void)state;
     for (size_t i = 0; i < 2 * sizeof options / sizeof *options; i++) {
         begin_anew();
         stage.about = options[i / 2];
@@ -357,9 +335,8 @@ static void an_outage_leaves_the_whole_stop_timeout(void **state)
     }
 }
 
-static void a_takeover_kills_at_once(void **state)
+static void a_takeover_kills_at_once(void **)
 {
-    (void)state;
     begin_endless_hook("", ENDLESS_MS);
     stage.has_foreign_writes = true;
     leasehold_testing_lose(a->elector.leading);
@@ -367,9 +344,8 @@ static void a_takeover_kills_at_once(void **state)
     EXPECT(!works(a) && a->keeper.signals == 0);
 }
 
-static void the_stand_in_neither_repeats_nor_cuts_it(void **state)
+static void the_stand_in_neither_repeats_nor_cuts_it(void **)
 {
-    (void)state;
     begin_endless_hook("", S);
     fake_keeper_announce_end(&a->keeper);
     pass(10 * S);
@@ -379,9 +355,8 @@ static void the_stand_in_neither_repeats_nor_cuts_it(void **state)
     EXPECT(a->keeper.signals == 1 && !a->runs && works(b));
 }
 
-static void the_term_of_the_kubelet_is_passed_on_at_once(void **state)
+static void the_term_of_the_kubelet_is_passed_on_at_once(void **)
 {
-    (void)state;
     begin_endless_hook("", S);
     copy_terminate(a);
     EXPECT(a->keeper.signals == 1);

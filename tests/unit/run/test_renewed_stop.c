@@ -23,17 +23,15 @@ enum { S = 1000, CALM_MS = 10 * S, SAVE_MS = 20 * S, HUNG_MS = 1000 * S, LEASE_M
 static struct stage stage;
 static struct copy *const a = &stage.copies[0], *const b = &stage.copies[1];
 
-static int open_stage(void **state)
+static int open_stage(void **)
 {
-    (void)state;
     stage = (struct stage){ .seed = 0 };
     stage_open(&stage);
     return 0;
 }
 
-static int close_stage(void **state)
+static int close_stage(void **)
 {
-    (void)state;
     stage_close(&stage);
     return 0;
 }
@@ -79,17 +77,15 @@ static void the_worker_saves(void **state)
     EXPECT((works(a) ? a : b)->keeper.start.fencing_token > token);
 }
 
-static void a_hung_worker_is_killed_after_the_drain_timeout(void **state)
+static void a_hung_worker_is_killed_after_the_drain_timeout(void **)
 {
-    (void)state;
     start_two(SHORT " --drain-timeout 90s", HUNG_MS);
     end_term_by_outage();
     expect_end_after(90 * S);
 }
 
-static void a_second_outage_kills_the_worker_within_the_lease(void **state)
+static void a_second_outage_kills_the_worker_within_the_lease(void **)
 {
-    (void)state;
     start_two(SHORT " --drain-timeout 90s", HUNG_MS);
     end_term_by_outage();
     stage_run(&stage, CALM_MS);
@@ -98,9 +94,8 @@ static void a_second_outage_kills_the_worker_within_the_lease(void **state)
     EXPECT(!works(a));
 }
 
-static void a_handover_keeps_its_drain_timeout_and_its_successor(void **state)
+static void a_handover_keeps_its_drain_timeout_and_its_successor(void **)
 {
-    (void)state;
     start_two("g --stop-timeout 4s --drain-timeout 60s", HUNG_MS);
     stage_request_handover(&stage, "g", "b");
     AWAIT(a->keeper.signals == 1, S);
@@ -116,9 +111,8 @@ static bool is_noted(void)
     return leasehold_testing_lock(a->elector.elections[0], lock, sizeof lock) >= 0 && strstr(lock, "leasehold.dev/stop");
 }
 
-static void the_stop_is_noted_and_a_transfer_names_the_next_leader(void **state)
+static void the_stop_is_noted_and_a_transfer_names_the_next_leader(void **)
 {
-    (void)state;
     start_two(SHORT, SAVE_MS);
     end_term_by_outage();
     AWAIT(is_noted(), 2 * S);
@@ -127,9 +121,8 @@ static void the_stop_is_noted_and_a_transfer_names_the_next_leader(void **state)
     EXPECT(a->keeper.starts == 1 && !is_noted());
 }
 
-static void a_job_finishes(void **state)
+static void a_job_finishes(void **)
 {
-    (void)state;
     a->program.stop_ms = SAVE_MS;
     copy_start(&stage, a, "a", SHORT " --once-every 1h");
     stage_run(&stage, CALM_MS);
@@ -139,18 +132,16 @@ static void a_job_finishes(void **state)
 }
 
 /* With --on-outage=pause. The worker is stopped before the end of the term. */
-static void a_worker_that_cannot_be_frozen_saves(void **state)
+static void a_worker_that_cannot_be_frozen_saves(void **)
 {
-    (void)state;
     a->program.cannot_freeze = true;
     start_two("g --on-outage pause", SAVE_MS);
     end_term_by_outage();
     expect_end_after(SAVE_MS);
 }
 
-static void a_library_renews_for_the_default_drain_timeout(void **state)
+static void a_library_renews_for_the_default_drain_timeout(void **)
 {
-    (void)state;
     assert_int_equal(election_settings_default().stop_renewal_ns, supervisor_options_default().drain_timeout_ns);
 }
 

@@ -17,9 +17,8 @@ enum { UNAUTHORIZED = 401, FORBIDDEN = 403, TOO_MANY_REQUESTS = 429, UNAVAILABLE
 static struct stage stage;
 static struct copy *const a = &stage.copies[0];
 
-static int lead(void **state)
+static int lead(void **)
 {
-    (void)state;
     stage = (struct stage){ .step_ms = 10 };
     stage_open(&stage);
     copy_start(&stage, a, "a", "g --lease-duration 15s");
@@ -27,9 +26,8 @@ static int lead(void **state)
     return 0;
 }
 
-static int close_stage(void **state)
+static int close_stage(void **)
 {
-    (void)state;
     stage_close(&stage);
     return 0;
 }
@@ -70,9 +68,8 @@ static void swallow(int ms)
     leasehold_testing_hang(stage.server, false);
 }
 
-static void the_worker_survives_a_hang(void **state)
+static void the_worker_survives_a_hang(void **)
 {
-    (void)state;
     for (int offset_ms = 0; offset_ms < RENEW_MS; offset_ms += RENEW_MS / POINTS) {
         await_renewal(offset_ms);
         stage_hang(&stage, true);
@@ -82,10 +79,9 @@ static void the_worker_survives_a_hang(void **state)
     }
 }
 
-static void the_leader_retries_rejected_requests_until_its_deadline(void **state)
+static void the_leader_retries_rejected_requests_until_its_deadline(void **)
 {
     static const int statuses[] = { UNAUTHORIZED, FORBIDDEN, TOO_MANY_REQUESTS, UNAVAILABLE };
-    (void)state;
     for (size_t i = 0; i < sizeof statuses / sizeof *statuses; i++) {
         await_due_renewal();
         refuse(statuses[i], 8 * S);
@@ -93,9 +89,8 @@ static void the_leader_retries_rejected_requests_until_its_deadline(void **state
     }
 }
 
-static void a_late_request_that_hangs_leaves_time_for_another(void **state)
+static void a_late_request_that_hangs_leaves_time_for_another(void **)
 {
-    (void)state;
     for (int refused_ms = 0; refused_ms < OUTAGE_MS; refused_ms += OUTAGE_MS / POINTS) {
         await_due_renewal();
         refuse(UNAVAILABLE, refused_ms);
@@ -104,18 +99,16 @@ static void a_late_request_that_hangs_leaves_time_for_another(void **state)
     }
 }
 
-static void the_worker_survives_writes_that_become_slow(void **state)
+static void the_worker_survives_writes_that_become_slow(void **)
 {
-    (void)state;
     stage.write_ms = SLOW_MS * 3 / 5;
     expect_first_worker();
     stage.write_ms = SLOW_MS;
     expect_first_worker();
 }
 
-static void a_longer_outage_stops_the_worker(void **state)
+static void a_longer_outage_stops_the_worker(void **)
 {
-    (void)state;
     await_due_renewal();
     refuse(FORBIDDEN, 8300);
     stage_run(&stage, SETTLE_MS);

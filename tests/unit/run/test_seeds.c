@@ -72,9 +72,8 @@ enum { SAMPLES = sizeof samples / sizeof *samples, WORDS_MAX = 768, MORE_OPTIONS
 static char pairs[SAMPLES * SAMPLES][WORDS_MAX];
 static unsigned pair_count, lives, first_seed;
 
-static void each_option_has_a_sample(void **state)
+static void each_option_has_a_sample(void **)
 {
-    (void)state;
     for (const struct setting *f = run_flags; f->name; f++) {
         size_t i = 0;
         while (i < SAMPLES && (strcspn(samples[i] + 2, " ") != strlen(f->name) || strncmp(samples[i] + 2, f->name, strlen(f->name)) != 0))
@@ -101,9 +100,8 @@ static bool add_option(char words[WORDS_MAX], const char *sample)
 }
 
 /* An option with itself is the option alone. */
-static int find_pairs(void **state)
+static int find_pairs(void **)
 {
-    (void)state;
     for (size_t a = 0; a < SAMPLES; a++)
         for (size_t b = a; b < SAMPLES; b++) {
             snprintf(pairs[pair_count], WORDS_MAX, "g");
@@ -439,9 +437,8 @@ static void live(unsigned seed)
     stage_close(s);
 }
 
-static void each_pair_of_options_survives_faults(void **state)
+static void each_pair_of_options_survives_faults(void **)
 {
-    (void)state;
     unsigned count = lives ? lives : pair_count;
     long starts = 0;
     for (unsigned seed = first_seed; seed < first_seed + count; seed++) {

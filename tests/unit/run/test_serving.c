@@ -36,9 +36,8 @@ static void on_log(const char *line)
     waiting_lines += strstr(line, WAITS) != NULL;
 }
 
-static int open_stage(void **state)
+static int open_stage(void **)
 {
-    (void)state;
     stage = (struct stage){ .on_log = on_log };
     waiting_lines = 0;
     in_application = true;
@@ -48,9 +47,8 @@ static int open_stage(void **state)
     return 0;
 }
 
-static int close_stage(void **state)
+static int close_stage(void **)
 {
-    (void)state;
     stage_close(&stage);
     return 0;
 }
@@ -133,9 +131,8 @@ static void the_label_stays_after_term(void **state)
     expect_drain_with_label();
 }
 
-static void the_label_stays_in_a_handover(void **state)
+static void the_label_stays_in_a_handover(void **)
 {
-    (void)state;
     lead(PLAIN READINESS " --revision old");
     start(b, "b", PLAIN READINESS " --revision new");
     expect_drain_with_label();
@@ -150,9 +147,8 @@ static void the_label_goes_at_term(void **state)
     expect_label_to_go_first();
 }
 
-static void the_label_goes_at_term_outside_an_application(void **state)
+static void the_label_goes_at_term_outside_an_application(void **)
 {
-    (void)state;
     in_application = false;
     lead(PLAIN);
     copy_terminate(a);
@@ -169,7 +165,7 @@ static void pass_with(leasehold_service *service)
 }
 
 /* A worker that uses the library inherits the variable of `inject`. */
-static void the_label_of_a_library_user_goes_first(void **state)
+static void the_label_of_a_library_user_goes_first(void **)
 {
     static const char *const settings[][2] = {
         { "identity", "a" }, { "label-pod", "role=leader" }, { "confirm-stop", "yes" }, { "in-application", "yes" }
@@ -177,7 +173,6 @@ static void the_label_of_a_library_user_goes_first(void **state)
     leasehold_options *options = leasehold_options_new();
     leasehold_service *service = NULL;
     leasehold_group *g = NULL;
-    (void)state;
     leasehold_testing_share(options, stage.server);
     for (size_t i = 0; i < sizeof settings / sizeof *settings; i++)
         assert_int_equal(leasehold_options_set(options, settings[i][0], settings[i][1]), 0);
@@ -201,9 +196,8 @@ static void the_label_goes_at_a_failure(void **state)
     expect_label_to_go_first();
 }
 
-static void an_unready_worker_gets_no_label_by_its_stop(void **state)
+static void an_unready_worker_gets_no_label_by_its_stop(void **)
 {
-    (void)state;
     lead(PLAIN READINESS);
     a->program.fails_readiness = true;
     pass(5 * S);
@@ -212,17 +206,15 @@ static void an_unready_worker_gets_no_label_by_its_stop(void **state)
 }
 
 /* The server answers requests for Pods, but not those for the lock. */
-static void the_label_goes_when_the_lease_is_not_renewed(void **state)
+static void the_label_goes_when_the_lease_is_not_renewed(void **)
 {
-    (void)state;
     lead(PLAIN);
     a->forbidden_lock = "g";
     expect_label_to_go_first();
 }
 
-static void the_label_goes_when_the_lease_ends_in_a_drain(void **state)
+static void the_label_goes_when_the_lease_ends_in_a_drain(void **)
 {
-    (void)state;
     lead(PLAIN);
     copy_terminate(a);
     pass(S);
@@ -234,9 +226,8 @@ static void the_label_goes_when_the_lease_ends_in_a_drain(void **state)
     EXPECT(works(a) && !has_label(a));
 }
 
-static void a_failed_patch_delays_no_release_and_is_retried(void **state)
+static void a_failed_patch_delays_no_release_and_is_retried(void **)
 {
-    (void)state;
     lead(PLAIN " --revision old");
     start(b, "b", PLAIN " --revision new");
     await_stop_signal();
@@ -250,9 +241,8 @@ static void a_failed_patch_delays_no_release_and_is_retried(void **state)
     EXPECT(!has_label(a));
 }
 
-static void a_failed_patch_delays_no_exit(void **state)
+static void a_failed_patch_delays_no_exit(void **)
 {
-    (void)state;
     lead(PLAIN);
     a->pod_status = 503;
     copy_terminate(a);
@@ -270,7 +260,7 @@ static void patch_new_pod(const char *text)
         json[i] = (char)(text[i] == '\'' ? '"' : text[i]);
     json_t *body = json_loads(json, 0, NULL);
     struct store_request request = { .verb = STORE_PATCH, .resource = STORE_PODS, .namespace_ = "default", .name = "b", .body = body };
-    struct store_answer answer = { 0 };
+    struct store_answer answer = {};
     request.status = json_object_get(body, "status") != NULL;
 
     struct world *w = host_enter(stage.server);
@@ -320,25 +310,22 @@ static void a_trial_waits_for_each_container(void **state)
     expect_trial();
 }
 
-static void a_trial_waits_for_a_minute_at_most(void **state)
+static void a_trial_waits_for_a_minute_at_most(void **)
 {
-    (void)state;
     start_rollout(ON_NODE(OURS), REPORT(WAITING("app")));
     expect_wait(59 * S);
     expect_trial();
 }
 
-static void a_pod_that_may_not_read_its_status_gets_its_trial(void **state)
+static void a_pod_that_may_not_read_its_status_gets_its_trial(void **)
 {
-    (void)state;
     b->pod_status = 403;
     start_rollout(ON_NODE(OURS), REPORT(WAITING("app")));
     expect_trial();
 }
 
-static void a_pod_without_a_kubelet_gets_its_trial(void **state)
+static void a_pod_without_a_kubelet_gets_its_trial(void **)
 {
-    (void)state;
     start_rollout("{'spec':{'containers':[" OURS "]}}", "{'status':{}}");
     expect_trial();
 }

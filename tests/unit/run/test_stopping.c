@@ -44,7 +44,7 @@ static struct {
 
 static json_t *ask_store(enum store_verb verb, const char *patch)
 {
-    struct store_answer answer = { 0 };
+    struct store_answer answer = {};
     json_t *body = patch ? json_loads(patch, 0, NULL) : NULL;
     struct store_request request = { .verb = verb,
                                      .resource = place.dialect->shared ? STORE_CONFIGMAPS : STORE_LEASES,
@@ -102,13 +102,13 @@ static uint64_t count_writes(void)
 
 /* ---- what the commands run on ---- */
 
-__typeof__(clock_now) __wrap_clock_now;
-__typeof__(session_open) __wrap_session_open;
-__typeof__(session_next) __wrap_session_next;
-__typeof__(api_open) __wrap_api_open;
-__typeof__(api_close) __wrap_api_close;
-__typeof__(api_request) __wrap_api_request;
-__typeof__(api_complain) __wrap_api_complain;
+typeof(clock_now) __wrap_clock_now;
+typeof(session_open) __wrap_session_open;
+typeof(session_next) __wrap_session_next;
+typeof(api_open) __wrap_api_open;
+typeof(api_close) __wrap_api_close;
+typeof(api_request) __wrap_api_request;
+typeof(api_complain) __wrap_api_complain;
 int __wrap_puts(const char *text);
 void __wrap_cli_log(const char *name, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
@@ -141,9 +141,8 @@ int __wrap_session_next(struct session *s, int64_t until_ns, const leasehold_eve
     return result;
 }
 
-int __wrap_api_open(const struct arguments *arguments, struct patience *p, struct api **ret, char message[MESSAGE_MAX])
+int __wrap_api_open(const struct arguments *, struct patience *, struct api **ret, char message[MESSAGE_MAX])
 {
-    (void)arguments, (void)p;
     message[0] = '\0';
     *ret = NULL;
     return 0;
@@ -154,19 +153,16 @@ struct api *__wrap_api_close(struct api *api)
     return api;
 }
 
-void __wrap_api_request(struct api *api, const char *method, const char *path, const char *content_type, const char *body,
-                        int64_t timeout_ns, struct api_answer *ret)
+void __wrap_api_request(struct api *, const char *, const char *, const char *, const char *body, int64_t, struct api_answer *ret)
 {
-    (void)api, (void)method, (void)path, (void)content_type, (void)timeout_ns;
     json_t *object = ask_store(body ? STORE_PATCH : STORE_GET, body);
     *ret = (struct api_answer){ .status = 200, .body = json_dumps(object, 0) };
     ret->size = strlen(ret->body);
     json_decref(object);
 }
 
-int __wrap_api_complain(const char *name, const struct api *api, const struct dialect *d, const char *verb, const struct api_answer *answer)
+int __wrap_api_complain(const char *, const struct api *, const struct dialect *, const char *, const struct api_answer *)
 {
-    (void)name, (void)api, (void)d, (void)verb, (void)answer;
     return EXIT_FAILED;
 }
 
@@ -176,11 +172,10 @@ int __wrap_puts(const char *text)
     return snprintf(command.said + length, sizeof command.said - length, "%s\n", text);
 }
 
-void __wrap_cli_log(const char *name, const char *format, ...)
+void __wrap_cli_log(const char *, const char *format, ...)
 {
     char line[MESSAGE_MAX];
     va_list arguments;
-    (void)name;
     va_start(arguments, format);
     vsnprintf(line, sizeof line, format, arguments); /* NOLINT(clang-analyzer-valist.Uninitialized) */
     va_end(arguments);
@@ -238,18 +233,16 @@ static void start_two(const char *words)
     EXPECT(!strstr(words, "--outlive") || stage_record(&stage, a).mark.heir[0]);
 }
 
-static int open_stage(void **state)
+static int open_stage(void **)
 {
-    (void)state;
     stage = (struct stage){ .step_ms = STEP_MS };
     command.meanwhile = NULL;
     stage_open(&stage);
     return 0;
 }
 
-static int close_stage(void **state)
+static int close_stage(void **)
 {
-    (void)state;
     stage_close(&stage);
     return 0;
 }
@@ -308,11 +301,10 @@ static void a_stop_after_a_failed_check_is_noted(void **state)
     expect_noted_stop();
 }
 
-static void the_longest_name_in_a_configmap_has_room_for_the_note(void **state)
+static void the_longest_name_in_a_configmap_has_room_for_the_note(void **)
 {
     enum { LONGEST = 236 };
-    char name[LONGEST] = { 0 };
-    (void)state;
+    char name[LONGEST] = {};
     memset(name, 'g', LONGEST - 1); /* CONFIGMAP begins with the last letter */
     start_leader(name, CONFIGMAP);
     copy_terminate(a);
@@ -467,12 +459,11 @@ static void only_a_note_of_this_term_prolongs_the_wait(void **state)
     }
 }
 
-static void only_a_signal_ends_the_wait_for_a_library_whose_work_never_stops(void **state)
+static void only_a_signal_ends_the_wait_for_a_library_whose_work_never_stops(void **)
 {
     leasehold_service *service = NULL;
     leasehold_group *g = NULL;
     leasehold_options *o = leasehold_options_new();
-    (void)state;
     leasehold_testing_share(o, stage.server);
     assert_int_equal(leasehold_options_set(o, "identity", "a"), 0);
     assert_int_equal(leasehold_service_open(&service, o), 0);

@@ -22,17 +22,15 @@ enum { S = 1000, AT_ONCE_MS = 2 * STAGE_STEP_MS, LEASE_MS = 15 * S, FAILOVER_MS 
 static struct stage stage;
 static struct copy *const a = &stage.copies[0], *const b = &stage.copies[1], *const c = &stage.copies[2];
 
-static int open_stage(void **state)
+static int open_stage(void **)
 {
-    (void)state;
     stage = (struct stage){ .seed = 0 };
     stage_open(&stage);
     return 0;
 }
 
-static int close_stage(void **state)
+static int close_stage(void **)
 {
-    (void)state;
     stage_close(&stage);
     return 0;
 }
@@ -93,9 +91,8 @@ static void lead_with_stalled_keeper(const char *words)
 
 /* ---- terms ---- */
 
-static void the_lease_is_kept_while_the_worker_drains(void **state)
+static void the_lease_is_kept_while_the_worker_drains(void **)
 {
-    (void)state;
     lead(a, "g");
     start(b, "g");
     a->program.stop_ms = 20 * S;
@@ -108,9 +105,8 @@ static void the_lease_is_kept_while_the_worker_drains(void **state)
     EXPECT(has_exited(a, TERMINATED) && works(b));
 }
 
-static void a_standby_exits_at_once(void **state)
+static void a_standby_exits_at_once(void **)
 {
-    (void)state;
     lead(a, "g");
     start(b, "g");
     copy_terminate(b);
@@ -119,9 +115,8 @@ static void a_standby_exits_at_once(void **state)
     EXPECT(has_exited(b, SUPERVISOR_EXIT_STANDBY));
 }
 
-static void a_resignation_has_the_drain_timeout(void **state)
+static void a_resignation_has_the_drain_timeout(void **)
 {
-    (void)state;
     lead(a, "g --drain-timeout 8s");
     a->program.stop_ms = 20 * S;
     leasehold_group_resign(a->elector.elections[0], LEASEHOLD_FOREVER);
@@ -131,9 +126,8 @@ static void a_resignation_has_the_drain_timeout(void **state)
     EXPECT_TRACE(a, "DRAIN killed");
 }
 
-static void work_begins_again_after_an_outage(void **state)
+static void work_begins_again_after_an_outage(void **)
 {
-    (void)state;
     lead(a, "g");
     uint64_t token = a->keeper.start.fencing_token;
     stage_hang(&stage, true);
@@ -147,9 +141,8 @@ static void work_begins_again_after_an_outage(void **state)
     EXPECT(a->keeper.start.fencing_token > token);
 }
 
-static void a_takeover_kills_the_worker(void **state)
+static void a_takeover_kills_the_worker(void **)
 {
-    (void)state;
     lead(a, "g --once");
     a->program.stop_ms = 3 * S;
     take_over(a->elector.elections[0]);
@@ -157,9 +150,8 @@ static void a_takeover_kills_the_worker(void **state)
     EXPECT(has_exited(a, SUPERVISOR_EXIT_LOST));
 }
 
-static void a_standstill_kills_the_worker(void **state)
+static void a_standstill_kills_the_worker(void **)
 {
-    (void)state;
     lead(a, "g");
     a->program.stop_ms = 3 * S;
     copy_notice_standstill(a);
@@ -167,9 +159,8 @@ static void a_standstill_kills_the_worker(void **state)
     EXPECT(a->remarks & ELECTOR_STOOD_STILL);
 }
 
-static void a_standstill_does_not_disturb_a_standby(void **state)
+static void a_standstill_does_not_disturb_a_standby(void **)
 {
-    (void)state;
     lead(a, "g");
     start(b, "g");
     copy_notice_standstill(b);
@@ -179,9 +170,8 @@ static void a_standstill_does_not_disturb_a_standby(void **state)
     EXPECT(!(b->remarks & ELECTOR_STOOD_STILL));
 }
 
-static void the_lease_is_kept_for_descendants(void **state)
+static void the_lease_is_kept_for_descendants(void **)
 {
-    (void)state;
     a->program = (struct program){ .exits = true, .work_ms = 5 * S, .descendants_ms = 3 * S };
     lead(a, "g");
     start(b, "g");
@@ -192,9 +182,8 @@ static void the_lease_is_kept_for_descendants(void **state)
     EXPECT(has_exited(a, 0) && works(b));
 }
 
-static void a_late_start_is_repeated_after_a_renewal(void **state)
+static void a_late_start_is_repeated_after_a_renewal(void **)
 {
-    (void)state;
     b->program.exec_ms = 6 * S;
     start(b, "g");
     b->program.exec_ms = 0;
@@ -221,9 +210,8 @@ static void a_term_is_lost_before_its_work_has_started(void **state)
     }
 }
 
-static void a_keeper_that_stays_stopped_is_given_up(void **state)
+static void a_keeper_that_stays_stopped_is_given_up(void **)
 {
-    (void)state;
     lead_with_stalled_keeper("g --warm");
     pass(19 * S);
     EXPECT(b->runs);
@@ -232,9 +220,8 @@ static void a_keeper_that_stays_stopped_is_given_up(void **state)
     EXPECT(stage_record(&stage, b).kind == RECORD_HELD);
 }
 
-static void a_survivor_keeps_its_lease_after_an_outage(void **state)
+static void a_survivor_keeps_its_lease_after_an_outage(void **)
 {
-    (void)state;
     lead(a, "g");
     start(b, "g");
     a->program.is_out_of_reach = true;
@@ -249,9 +236,8 @@ static void a_survivor_keeps_its_lease_after_an_outage(void **state)
     EXPECT(stage_workers(&stage) == 1 && a->keeper.starts + b->keeper.starts == 2);
 }
 
-static void a_survivor_keeps_its_lease_after_term_and_an_outage(void **state)
+static void a_survivor_keeps_its_lease_after_term_and_an_outage(void **)
 {
-    (void)state;
     lead(a, "g");
     start(b, "g");
     a->program.is_out_of_reach = true;
@@ -268,9 +254,8 @@ static void a_survivor_keeps_its_lease_after_term_and_an_outage(void **state)
     EXPECT(!a->runs && works(b));
 }
 
-static void the_log_reports_when_a_survivor_loses_its_lease(void **state)
+static void the_log_reports_when_a_survivor_loses_its_lease(void **)
 {
-    (void)state;
     lead(a, "g");
     a->program.is_out_of_reach = true;
     leasehold_group_resign(a->elector.elections[0], LEASEHOLD_FOREVER);
@@ -281,9 +266,8 @@ static void the_log_reports_when_a_survivor_loses_its_lease(void **state)
     EXPECT(a->remarks & ELECTOR_SURVIVOR_WITHOUT_LEASE);
 }
 
-static void the_next_worker_is_no_survivor(void **state)
+static void the_next_worker_is_no_survivor(void **)
 {
-    (void)state;
     lead(a, "g");
     a->program.is_out_of_reach = true;
     leasehold_group_resign(a->elector.elections[0], 0);
@@ -298,9 +282,8 @@ static void the_next_worker_is_no_survivor(void **state)
 
 /* ---- checks and probes ---- */
 
-static void a_worker_that_hangs_gives_way(void **state)
+static void a_worker_that_hangs_gives_way(void **)
 {
-    (void)state;
     lead(a, "g --check c --check-interval 1s");
     start(b, "g");
     a->program = (struct program){ .fails_check = true, .stop_ms = 60 * S };
@@ -315,9 +298,8 @@ static void a_worker_that_hangs_gives_way(void **state)
     EXPECT(works(a));
 }
 
-static void a_failed_probe_ends_the_run(void **state)
+static void a_failed_probe_ends_the_run(void **)
 {
-    (void)state;
     lead(a, "g --liveness-probe" PROBE);
     a->program = (struct program){ .fails_liveness = true, .stop_ms = 20 * S };
     pass(6 * S);
@@ -343,9 +325,8 @@ static void a_takeover_kills_a_worker_that_is_stopping_after_a_failure(void **st
     }
 }
 
-static void a_worker_that_is_stopped_while_it_starts_is_not_probed(void **state)
+static void a_worker_that_is_stopped_while_it_starts_is_not_probed(void **)
 {
-    (void)state;
     a->program = (struct program){ .exec_ms = 1500, .fails_liveness = true, .stop_ms = 10 * S };
     start(a, "g --liveness-probe" PROBE);
     a->is_elector_stalled = true;
@@ -357,9 +338,8 @@ static void a_worker_that_is_stopped_while_it_starts_is_not_probed(void **state)
     EXPECT(a->runs);
 }
 
-static void only_a_ready_worker_has_the_label(void **state)
+static void only_a_ready_worker_has_the_label(void **)
 {
-    (void)state;
     a->program.ready_ms = 5 * S;
     lead(a, "g" READINESS);
     EXPECT(a->elector.withholds_label);
@@ -367,9 +347,8 @@ static void only_a_ready_worker_has_the_label(void **state)
     EXPECT(!a->elector.withholds_label);
 }
 
-static void a_worker_that_fails_its_check_proves_no_revision(void **state)
+static void a_worker_that_fails_its_check_proves_no_revision(void **)
 {
-    (void)state;
     a->program.fails_check = true;
     lead(a, "g --revision r --check c");
     pass(25 * S);
@@ -388,11 +367,10 @@ static void count_unreadable_pod(const char *line)
     unreadable_pod_lines += strstr(line, UNREADABLE_POD) != NULL;
 }
 
-static void a_trial_waits_until_the_pod_can_be_read(void **state)
+static void a_trial_waits_until_the_pod_can_be_read(void **)
 {
     static const int statuses[] = { 429, 503, 504 };
     char why[MESSAGE_MAX];
-    (void)state;
     stage.on_log = count_unreadable_pod;
     lead(a, "g --revision old");
     pass(10 * S);
@@ -419,10 +397,9 @@ static void a_trial_waits_until_the_pod_can_be_read(void **state)
     EXPECT(works(b));
 }
 
-static void a_trial_waits_for_a_leader_that_cannot_hand_over(void **state)
+static void a_trial_waits_for_a_leader_that_cannot_hand_over(void **)
 {
     char why[MESSAGE_MAX];
-    (void)state;
     stage_create_lease(&stage, "g");
     stage_patch_lease(&stage, "g", "{\"spec\":{\"holderIdentity\":\"other\",\"leaseDurationSeconds\":60}}");
     start(b, "g --revision new");
@@ -433,9 +410,8 @@ static void a_trial_waits_for_a_leader_that_cannot_hand_over(void **state)
 
 /* ---- --on-outage=pause ---- */
 
-static void the_frozen_leader_wins_against_a_standby(void **state)
+static void the_frozen_leader_wins_against_a_standby(void **)
 {
-    (void)state;
     lead(a, "g --on-outage pause --liveness-probe" PROBE);
     start(b, "g");
     outage(true);
@@ -451,9 +427,8 @@ static void the_frozen_leader_wins_against_a_standby(void **state)
     EXPECT(works(a) && b->keeper.starts == 0);
 }
 
-static void a_frozen_worker_is_killed_if_another_has_led(void **state)
+static void a_frozen_worker_is_killed_if_another_has_led(void **)
 {
-    (void)state;
     lead(a, "g --on-outage pause --cleanup c");
     start(b, "g");
     a->is_cut_from_server = true;
@@ -466,9 +441,8 @@ static void a_frozen_worker_is_killed_if_another_has_led(void **state)
     EXPECT(a->keeper.cleanups == 1);
 }
 
-static void a_worker_that_drains_is_killed_instead_of_frozen(void **state)
+static void a_worker_that_drains_is_killed_instead_of_frozen(void **)
 {
-    (void)state;
     lead(a, "g --on-outage pause");
     a->program.stop_ms = 4 * LEASE_MS;
     leasehold_group_resign(a->elector.elections[0], LEASEHOLD_FOREVER);
@@ -478,9 +452,8 @@ static void a_worker_that_drains_is_killed_instead_of_frozen(void **state)
     EXPECT_TRACE(a, "DRAIN STOP killed");
 }
 
-static void work_that_has_not_started_is_not_paused(void **state)
+static void work_that_has_not_started_is_not_paused(void **)
 {
-    (void)state;
     lead_with_stalled_keeper("g --on-outage pause");
     outage(true);
     pass(LEASE_MS);
@@ -491,9 +464,8 @@ static void work_that_has_not_started_is_not_paused(void **state)
     EXPECT_TRACE(b, "START STOP late START started");
 }
 
-static void a_worker_that_cannot_be_frozen_starts_again_at_once(void **state)
+static void a_worker_that_cannot_be_frozen_starts_again_at_once(void **)
 {
-    (void)state;
     lead(a, "g --on-outage pause");
     a->program.cannot_freeze = true;
     outage(true);
@@ -506,9 +478,8 @@ static void a_worker_that_cannot_be_frozen_starts_again_at_once(void **state)
 
 /* ---- --warm ---- */
 
-static void after_a_loss_the_program_prepares_itself_again(void **state)
+static void after_a_loss_the_program_prepares_itself_again(void **)
 {
-    (void)state;
     lead(a, "g --warm");
     outage(true);
     pass(FAILOVER_MS);
@@ -520,9 +491,8 @@ static void after_a_loss_the_program_prepares_itself_again(void **state)
     EXPECT_TRACE(a, "TURN started");
 }
 
-static void a_late_turn_leaves_the_program_prepared(void **state)
+static void a_late_turn_leaves_the_program_prepared(void **)
 {
-    (void)state;
     lead_with_stalled_keeper("g --warm");
     outage(true);
     pass(6 * S);
@@ -533,9 +503,8 @@ static void a_late_turn_leaves_the_program_prepared(void **state)
     EXPECT_TRACE(b, "START TURN late TURN started");
 }
 
-static void no_term_begins_while_the_program_of_the_last_one_stops(void **state)
+static void no_term_begins_while_the_program_of_the_last_one_stops(void **)
 {
-    (void)state;
     b->program.stop_ms = 20 * S;
     lead_with_stalled_keeper("g --warm --stop-timeout 4s");
     pass(6 * S);
@@ -548,9 +517,8 @@ static void no_term_begins_while_the_program_of_the_last_one_stops(void **state)
 
 /* ---- --cleanup ---- */
 
-static void the_cleanup_comes_before_the_release(void **state)
+static void the_cleanup_comes_before_the_release(void **)
 {
-    (void)state;
     lead(a, "g --cleanup c");
     start(b, "g");
     a->program.cleanup_ms = 1500;
@@ -561,9 +529,8 @@ static void the_cleanup_comes_before_the_release(void **state)
     EXPECT(works(b));
 }
 
-static void only_the_start_that_runs_the_job_cleans_up(void **state)
+static void only_the_start_that_runs_the_job_cleans_up(void **)
 {
-    (void)state;
     a->program = (struct program){ .exits = true, .work_ms = 5 * S };
     start(a, JOB " --cleanup c");
     start(b, JOB " --cleanup c");
@@ -572,9 +539,8 @@ static void only_the_start_that_runs_the_job_cleans_up(void **state)
     EXPECT(a->keeper.cleanups == 2 && b->keeper.cleanups == 0 && has_exited(b, 0));
 }
 
-static void a_job_does_not_start_if_its_lock_is_lost_during_the_first_cleanup(void **state)
+static void a_job_does_not_start_if_its_lock_is_lost_during_the_first_cleanup(void **)
 {
-    (void)state;
     a->program.cleanup_ms = 1500;
     start(a, JOB " --cleanup c");
     a->is_keeper_stalled = true;
@@ -600,9 +566,8 @@ static void the_loss_of_either_lock_ends_the_work(void **state)
 }
 
 /* The lease of slot 0 is renewed for longer than that of the base group. Then only the keeper can end the work. */
-static void the_keeper_has_the_deadline_of_the_base_group(void **state)
+static void the_keeper_has_the_deadline_of_the_base_group(void **)
 {
-    (void)state;
     lead(a, "g --slots 1 --stop-timeout 4s");
     start(b, "g");
     a->forbidden_lock = "g";
@@ -615,10 +580,9 @@ static void the_keeper_has_the_deadline_of_the_base_group(void **state)
     EXPECT(works(b) && !works(a)); /* the stage itself excuses an overlap if the base group is forbidden */
 }
 
-static void frozen_work_continues_when_both_locks_are_renewed(void **state)
+static void frozen_work_continues_when_both_locks_are_renewed(void **)
 {
     static const char *const locks[] = { "g", "g-0", NULL };
-    (void)state;
     lead(a, "g --slots 1 --on-outage pause");
     for (size_t i = 0; i < sizeof locks / sizeof *locks; i++) {
         a->forbidden_lock = locks[i];
@@ -633,9 +597,8 @@ static void frozen_work_continues_when_both_locks_are_renewed(void **state)
     }
 }
 
-static void a_plain_copy_takes_the_place_of_slot_0(void **state)
+static void a_plain_copy_takes_the_place_of_slot_0(void **)
 {
-    (void)state;
     lead(a, "g --stop-timeout 4s");
     start(b, "g --slots 2");
     start(c, "g --slots 2");
@@ -647,9 +610,8 @@ static void a_plain_copy_takes_the_place_of_slot_0(void **state)
     EXPECT(works(b) && works(c));
 }
 
-static void slot_0_works_if_the_role_forbids_the_base_group(void **state)
+static void slot_0_works_if_the_role_forbids_the_base_group(void **)
 {
-    (void)state;
     a->forbidden_lock = "g";
     lead(a, "g --slots 1");
     EXPECT(a->remarks & ELECTOR_BASE_FORBIDDEN);
@@ -665,18 +627,16 @@ static void wait_for_base_group(void)
     EXPECT(leasehold_group_is_leading(a->elector.elections[0]) && !works(a));
 }
 
-static void slot_0_is_released_if_a_plain_copy_is_faster(void **state)
+static void slot_0_is_released_if_a_plain_copy_is_faster(void **)
 {
-    (void)state;
     wait_for_base_group();
     stage_patch_lease(&stage, "g", "{\"spec\":{\"holderIdentity\":\"plain\",\"leaseDurationSeconds\":60}}");
     pass(S);
     EXPECT(stage_record(&stage, a).kind == RECORD_EMPTIED && a->keeper.starts == 0);
 }
 
-static void no_work_starts_if_slot_0_is_lost_while_it_waits(void **state)
+static void no_work_starts_if_slot_0_is_lost_while_it_waits(void **)
 {
-    (void)state;
     wait_for_base_group();
     take_over(a->elector.elections[0]);
     pass(LEASE_MS - S);
@@ -687,9 +647,8 @@ static void no_work_starts_if_slot_0_is_lost_while_it_waits(void **state)
     EXPECT(works(a));
 }
 
-static void slot_0_works_if_the_base_group_is_forbidden_while_it_waits(void **state)
+static void slot_0_works_if_the_base_group_is_forbidden_while_it_waits(void **)
 {
-    (void)state;
     wait_for_base_group();
     a->forbidden_lock = "g";
     pass(FAILOVER_MS);
@@ -698,9 +657,8 @@ static void slot_0_works_if_the_base_group_is_forbidden_while_it_waits(void **st
 
 /* ---- --once-every ---- */
 
-static void a_job_runs_once(void **state)
+static void a_job_runs_once(void **)
 {
-    (void)state;
     a->program = (struct program){ .exits = true, .work_ms = 5 * S, .status = 3 };
     lead(a, JOB);
     pass(5 * S);
@@ -719,9 +677,8 @@ static void finish_job(int status)
     pass(AT_ONCE_MS);
 }
 
-static void an_outage_after_the_exit_of_a_job_loses_no_failure(void **state)
+static void an_outage_after_the_exit_of_a_job_loses_no_failure(void **)
 {
-    (void)state;
     finish_job(3);
     outage(true);
     pass(3 * LEASE_MS);
@@ -731,9 +688,8 @@ static void an_outage_after_the_exit_of_a_job_loses_no_failure(void **state)
     EXPECT(a->elector.job.tick.recorded && has_exited(b, 9) && b->keeper.starts == 0);
 }
 
-static void a_handover_after_the_exit_of_a_job_changes_no_result(void **state)
+static void a_handover_after_the_exit_of_a_job_changes_no_result(void **)
 {
-    (void)state;
     finish_job(0);
     leasehold_group_resign(a->elector.elections[0], 0);
     pass(FAILOVER_MS);
@@ -741,9 +697,8 @@ static void a_handover_after_the_exit_of_a_job_changes_no_result(void **state)
     EXPECT(b->elector.job.tick.reason.result == ONCE_EVERY_SUCCEEDED);
 }
 
-static void a_forced_start_learns_that_a_finishing_job_holds_the_lock(void **state)
+static void a_forced_start_learns_that_a_finishing_job_holds_the_lock(void **)
 {
-    (void)state;
     a->program = (struct program){ .exits = true, .work_ms = 2 * S, .descendants_ms = 20 * S };
     lead(a, JOB " --stop-timeout 20s --lease-duration 60s --renew-interval 1s");
     pass(2 * S);
@@ -752,9 +707,8 @@ static void a_forced_start_learns_that_a_finishing_job_holds_the_lock(void **sta
     EXPECT(b->elector.job.tick.end == ONCE_EVERY_BUSY && b->elector.job.tick.reason.result == ONCE_EVERY_RUNNING);
 }
 
-static void a_run_that_is_handed_over_is_repeated(void **state)
+static void a_run_that_is_handed_over_is_repeated(void **)
 {
-    (void)state;
     lead(a, JOB " --rerun");
     start(b, JOB " --rerun");
     leasehold_group_resign(a->elector.elections[0], 0);
@@ -762,9 +716,8 @@ static void a_run_that_is_handed_over_is_repeated(void **state)
     EXPECT(has_exited(a, SUPERVISOR_EXIT_LOST) && a->keeper.reason == SUPERVISOR_REASON_RESIGNED && works(b));
 }
 
-static void a_run_that_an_outage_interrupts_is_repeated(void **state)
+static void a_run_that_an_outage_interrupts_is_repeated(void **)
 {
-    (void)state;
     lead(a, JOB " --rerun");
     outage(true);
     while (works(a))
@@ -775,9 +728,8 @@ static void a_run_that_an_outage_interrupts_is_repeated(void **state)
     lead(b, JOB " --rerun");
 }
 
-static void a_higher_priority_does_not_interrupt_the_job(void **state)
+static void a_higher_priority_does_not_interrupt_the_job(void **)
 {
-    (void)state;
     a->program = (struct program){ .exits = true, .work_ms = 5 * LEASE_MS };
     lead(a, JOB " --rerun");
     start(b, JOB " --rerun --priority 10");
@@ -785,18 +737,16 @@ static void a_higher_priority_does_not_interrupt_the_job(void **state)
     EXPECT(has_exited(a, 0) && has_exited(b, 0) && b->keeper.starts == 0);
 }
 
-static void a_short_interval_outlasts_the_lease_of_a_dead_machine(void **state)
+static void a_short_interval_outlasts_the_lease_of_a_dead_machine(void **)
 {
-    (void)state;
     lead(a, "g --once-every 20s");
     pass(20 * S);
     copy_kill(a);
     lead(b, "g --once-every 20s");
 }
 
-static void a_start_gives_up_after_half_of_the_interval(void **state)
+static void a_start_gives_up_after_half_of_the_interval(void **)
 {
-    (void)state;
     outage(true);
     start(a, "g --once-every 20s");
     pass(8 * S);

@@ -20,19 +20,17 @@ enum { S = 1000, LEASE_MS = 15 * S, TRIAL_MS = 10 * S, RETRY_MS = 5 * S, LONG_MS
 static struct stage stage;
 static struct copy *const a = &stage.copies[0], *const b = &stage.copies[1];
 
-static int open_stage(void **state)
+static int open_stage(void **)
 {
-    (void)state;
-    stage = (struct stage){ 0 };
+    stage = (struct stage){};
     stage_open(&stage);
     assert_int_equal(leasehold_testing_put_pod(stage.server, "a", "app=g", true), 0);
     assert_int_equal(leasehold_testing_put_pod(stage.server, "b", "app=g", true), 0);
     return 0;
 }
 
-static int close_stage(void **state)
+static int close_stage(void **)
 {
-    (void)state;
     stage_close(&stage);
     return 0;
 }
@@ -137,9 +135,8 @@ static void a_leader_stays_ready_in_an_outage(void **state)
     EXPECT(!works(a));
 }
 
-static void a_leader_that_outlives_its_lease_is_ready_while_it_works(void **state)
+static void a_leader_that_outlives_its_lease_is_ready_while_it_works(void **)
 {
-    (void)state;
     stage_create_lease(&stage, "g");
     a->machine = 1;
     b->machine = 2;
@@ -189,9 +186,8 @@ static void a_former_leader_that_never_got_the_label_is_ready(void **state)
 
 /* ---- slots ---- */
 
-static void a_leader_that_moves_to_another_slot_is_ready(void **state)
+static void a_leader_that_moves_to_another_slot_is_ready(void **)
 {
-    (void)state;
     start(a, INJECTED " --slots 2 --stop-timeout 4s");
     size_t first = copy_group(a);
     a->forbidden_lock = first ? "g-1" : "g-0";
@@ -201,9 +197,8 @@ static void a_leader_that_moves_to_another_slot_is_ready(void **state)
 }
 
 /* The last request for the first slot has added the label, for the second one. */
-static void the_removal_of_the_label_counts_for_all_slots(void **state)
+static void the_removal_of_the_label_counts_for_all_slots(void **)
 {
-    (void)state;
     start(a, INJECTED " --slots 2");
     size_t first = copy_group(a);
     a->pod_status = FORBIDDEN;

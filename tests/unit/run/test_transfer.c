@@ -98,17 +98,15 @@ static void transfer(int group, int to)
     stage_request_handover(&stage, group_names[group], (const char[]){ (char)('0' + to), '\0' });
 }
 
-static int open_stage(void **state)
+static int open_stage(void **)
 {
-    (void)state;
     stage = (struct stage){ .step_ms = STEP_MS };
     stage_open(&stage);
     return 0;
 }
 
-static int close_stage(void **state)
+static int close_stage(void **)
 {
-    (void)state;
     for (int i = 0; i < CANDIDATES; i++)
         crash(i);
     stage_close(&stage);

@@ -74,64 +74,55 @@ static void expect_cost(const char *options, int seconds)
     assert_in_range(failed_trial_ms(options, never_ready), seconds * S - S / 2, seconds * S + S / 2);
 }
 
-static void a_longer_trial_of_a_broken_version_costs_no_more(void **state)
+static void a_longer_trial_of_a_broken_version_costs_no_more(void **)
 {
-    (void)state;
     expect_cost(READINESS LONG_TRIAL, 602);
     expect_cost(READINESS, 602);
 }
 
-static void the_trial_timeout_sets_the_wait(void **state)
+static void the_trial_timeout_sets_the_wait(void **)
 {
-    (void)state;
     expect_cost(READINESS " --trial-timeout 12m", 722);
     expect_cost(READINESS SHORT_WAIT, 38);
     expect_cost(READINESS " --trial-timeout 10s", 18);
 }
 
-static void the_default_probe_allows_more_time(void **state)
+static void the_default_probe_allows_more_time(void **)
 {
-    (void)state;
     expect_cost("--readiness-probe " PROBE "}" SHORT_WAIT, 42);
 }
 
-static void a_short_startup_probe_cuts_the_cost(void **state)
+static void a_short_startup_probe_cuts_the_cost(void **)
 {
-    (void)state;
     expect_cost(READINESS LONG_TRIAL " --startup-probe " PROBE ",\"periodSeconds\":1,\"failureThreshold\":4}", 4);
 }
 
-static void a_failed_liveness_probe_ends_the_wait(void **state)
+static void a_failed_liveness_probe_ends_the_wait(void **)
 {
-    (void)state;
     struct program deaf = { .is_never_ready = true, .fails_liveness = true };
     assert_in_range(failed_trial_ms(READINESS " --liveness-probe " PROBE ",\"periodSeconds\":1}", deaf), S, AT_ONCE_MS);
 }
 
-static void an_exit_ends_the_wait(void **state)
+static void an_exit_ends_the_wait(void **)
 {
-    (void)state;
     struct program exits = { .is_never_ready = true, .exits = true, .work_ms = 100 * S };
     assert_in_range(failed_trial_ms(READINESS, exits), 99 * S, 101 * S);
 }
 
-static void a_migration_of_ten_minutes_passes(void **state)
+static void a_migration_of_ten_minutes_passes(void **)
 {
-    (void)state;
     assert_int_equal(failed_trial_ms(READINESS, (struct program){ .ready_ms = 599 * S }), 0);
     assert_int_equal(prolonged_lines, 1);
     assert_int_equal(failed_trial_ms(READINESS " --trial-timeout 2147483647s", (struct program){ .ready_ms = 800 * S }), 0);
 }
 
-static void a_slow_start_passes_a_long_trial(void **state)
+static void a_slow_start_passes_a_long_trial(void **)
 {
-    (void)state;
     assert_int_equal(failed_trial_ms(READINESS LONG_TRIAL, (struct program){ .ready_ms = 35 * S }), 0);
 }
 
-static void fast_failover_leaves_time_for_a_start(void **state)
+static void fast_failover_leaves_time_for_a_start(void **)
 {
-    (void)state;
     assert_int_equal(failed_trial_ms(READINESS FAST_FAILOVER, (struct program){ .ready_ms = 30 * S }), 0);
     expect_cost(READINESS FAST_FAILOVER SHORT_WAIT, 33);
 }
@@ -165,9 +156,8 @@ static void add_pod(const char *revision)
     copy_launch(third);
 }
 
-static void the_wait_lapses_at_the_first_readiness(void **state)
+static void the_wait_lapses_at_the_first_readiness(void **)
 {
-    (void)state;
     prove_old(READINESS LONG_TRIAL);
     next->program = never_ready;
     start(next, "new", READINESS LONG_TRIAL);
@@ -178,27 +168,24 @@ static void the_wait_lapses_at_the_first_readiness(void **state)
     expect_to_work(old, 40 * S);
 }
 
-static void a_rollback_ends_the_wait(void **state)
+static void a_rollback_ends_the_wait(void **)
 {
-    (void)state;
     prove_old(READINESS);
     prolong_trial(READINESS);
     copy_terminate(next);
     expect_to_work(old, AT_ONCE_MS);
 }
 
-static void a_repair_ends_the_wait(void **state)
+static void a_repair_ends_the_wait(void **)
 {
-    (void)state;
     prove_old(READINESS);
     prolong_trial(READINESS);
     add_pod("repair");
     expect_to_work(third, AT_ONCE_MS);
 }
 
-static void a_rollback_without_old_pods_ends_the_wait(void **state)
+static void a_rollback_without_old_pods_ends_the_wait(void **)
 {
-    (void)state;
     prove_old(READINESS);
     copy_terminate(old);
     stage_run(&stage, AT_ONCE_MS);
@@ -207,18 +194,16 @@ static void a_rollback_without_old_pods_ends_the_wait(void **state)
     expect_to_work(third, AT_ONCE_MS);
 }
 
-static void a_replaced_old_pod_waits(void **state)
+static void a_replaced_old_pod_waits(void **)
 {
-    (void)state;
     prove_old(READINESS);
     prolong_trial(READINESS);
     add_pod("old");
     expect_to_work(next, CALM_MS);
 }
 
-static void a_replaced_pod_of_a_failed_revision_waits(void **state)
+static void a_replaced_pod_of_a_failed_revision_waits(void **)
 {
-    (void)state;
     prove_old(READINESS);
     stage.copies[3].program = never_ready;
     start(&stage.copies[3], "failed", READINESS SHORT_WAIT);

@@ -258,7 +258,7 @@ void pods_edit_lock(struct pods *p, const char *note)
                                      .name = place.name,
                                      .manager = "kubectl",
                                      .body = object };
-    struct store_answer answer = { 0 };
+    struct store_answer answer = {};
     store_handle(w->store, &request, w->wall_ns / NS_PER_US, &answer);
     assert_int_equal(answer.code, 200);
     store_answer_clear(&answer);

@@ -34,9 +34,8 @@ static int start(void *transport, const struct transport_request *request, const
     return 0;
 }
 
-static void cancel(void *transport, struct transport_call *call)
+static void cancel(void *, struct transport_call *call)
 {
-    (void)transport;
     struct call *c = (struct call *)(void *)call;
     assert_true(c->waits);
     c->waits = false;

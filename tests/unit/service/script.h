@@ -4,7 +4,6 @@
 
 #include <leasehold/leasehold.h>
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "service/service.h"
 

@@ -45,9 +45,8 @@ static void reads_again_after(int ms)
     script_take(w, "GET", "/g");
 }
 
-static void forbidden_says_which_rule_to_add(void **state)
+static void forbidden_says_which_rule_to_add(void **)
 {
-    (void)state;
     begin();
     script_answer(w, get, 403, script_status(403, "Forbidden", "leases.coordination.k8s.io \"g\" is forbidden: User \"u\" cannot get"));
     warns("forbids to get leases in namespace default: add a rule to the Role: apiGroups: [\"coordination.k8s.io\"], resources: "
@@ -59,9 +58,8 @@ static void forbidden_says_which_rule_to_add(void **state)
 
 #define FORBIDS(why) "{\"kind\":\"Status\",\"apiVersion\":\"v1\",\"message\":\"leases \\\"g\\\" is forbidden: " why "\"}"
 
-static void refusals_of_a_create(void **state)
+static void refusals_of_a_create(void **)
 {
-    (void)state;
     const struct {
         int status;
         const char *body, *part;
@@ -103,9 +101,8 @@ static void refusals_of_a_create(void **state)
     }
 }
 
-static void reads_that_make_no_sense(void **state)
+static void reads_that_make_no_sense(void **)
 {
-    (void)state;
     const struct {
         int status;
         const char *body, *part;
@@ -135,9 +132,8 @@ static void reads_that_make_no_sense(void **state)
     }
 }
 
-static void another_object_is_none(void **state)
+static void another_object_is_none(void **)
 {
-    (void)state;
     begin();
     char other[16384];
     strcpy(other, script_lease("b", 5, 15));
@@ -147,9 +143,8 @@ static void another_object_is_none(void **state)
     end();
 }
 
-static void the_same_warning_comes_once_a_minute(void **state)
+static void the_same_warning_comes_once_a_minute(void **)
 {
-    (void)state;
     begin();
     int warnings = 0;
     script_answer(w, get, 503, "");
@@ -166,9 +161,8 @@ static void the_same_warning_comes_once_a_minute(void **state)
     end();
 }
 
-static void unknown_writes_are_settled_by_a_read(void **state)
+static void unknown_writes_are_settled_by_a_read(void **)
 {
-    (void)state;
     const struct {
         enum transport_outcome outcome;
         int status;
@@ -198,9 +192,8 @@ static void unknown_writes_are_settled_by_a_read(void **state)
     }
 }
 
-static void what_never_left_is_tried_again_soon(void **state)
+static void what_never_left_is_tried_again_soon(void **)
 {
-    (void)state;
     begin();
     script_answer(w, get, 404, script_absent);
     script_fail(w, script_take(w, "POST", "/leases"), TRANSPORT_NOT_SENT, "cannot connect to https://x: refused");
@@ -211,9 +204,8 @@ static void what_never_left_is_tried_again_soon(void **state)
     end();
 }
 
-static void retry_after_is_heard(void **state)
+static void retry_after_is_heard(void **)
 {
-    (void)state;
     begin();
     script_answer(w, get, 429,
                   "{\"kind\":\"Status\",\"apiVersion\":\"v1\",\"message\":\"busy\",\"code\":429,\"details\":{\"retryAfterSeconds\":3}}");
@@ -222,9 +214,8 @@ static void retry_after_is_heard(void **state)
     end();
 }
 
-static void a_lock_gone_under_a_put_is_read_again(void **state)
+static void a_lock_gone_under_a_put_is_read_again(void **)
 {
-    (void)state;
     begin();
     script_answer(w, get, 200, script_lease(NULL, 5, 1));
     script_answer(w, script_take(w, "PUT", "/g"), 404, script_absent);
@@ -247,7 +238,7 @@ struct period {
 /* For `ms`, the server answers every request with `status`. The work stops as soon as it is asked to. */
 static struct period server_answers(int status, int ms)
 {
-    struct period seen = { 0 };
+    struct period seen = {};
     for (int passed = 0; passed < ms; passed += STEP_MS) {
         script_advance(w, STEP_MS);
         while (w->taken < w->count) {
@@ -277,9 +268,8 @@ static void begin_to_lead(void)
     watch = script_lead(w);
 }
 
-static void the_last_leader_retries_soon_until_the_server_has_had_time_to_start(void **state)
+static void the_last_leader_retries_soon_until_the_server_has_had_time_to_start(void **)
 {
-    (void)state;
     const int outages[] = { UNREACHABLE, 503 };
     for (size_t i = 0; i < sizeof outages / sizeof *outages; i++) {
         begin_to_lead();
@@ -296,18 +286,16 @@ static void the_last_leader_retries_soon_until_the_server_has_had_time_to_start(
     }
 }
 
-static void the_last_leader_looks_for_the_server_four_times_a_second(void **state)
+static void the_last_leader_looks_for_the_server_four_times_a_second(void **)
 {
-    (void)state;
     begin_to_lead();
     server_answers(UNREACHABLE, 16000);
     assert_in_range(server_answers(UNREACHABLE, 5000).requests, 20, 25);
     end();
 }
 
-static void a_standby_and_its_watch_wait_for_a_starting_server(void **state)
+static void a_standby_and_its_watch_wait_for_a_starting_server(void **)
 {
-    (void)state;
     begin();
     script_answer(w, get, 200, script_lease("other", 10, 60));
     script_fail(w, watch, TRANSPORT_BROKEN, "reset");
@@ -320,9 +308,8 @@ static void a_standby_and_its_watch_wait_for_a_starting_server(void **state)
     end();
 }
 
-static void a_missing_role_is_named_at_once_without_an_outage(void **state)
+static void a_missing_role_is_named_at_once_without_an_outage(void **)
 {
-    (void)state;
     begin_to_lead();
     assert_true(server_answers(403, 4000).blames_role);
     end();
@@ -334,9 +321,8 @@ static void a_missing_role_is_named_at_once_without_an_outage(void **state)
     end();
 }
 
-static void a_server_that_fails_now_and_then_does_not_hide_a_missing_role(void **state)
+static void a_server_that_fails_now_and_then_does_not_hide_a_missing_role(void **)
 {
-    (void)state;
     bool blames_role = false;
     begin_to_lead();
     for (int i = 0; i < 3; i++) {
@@ -348,10 +334,9 @@ static void a_server_that_fails_now_and_then_does_not_hide_a_missing_role(void *
 }
 
 /* The lock of the same name in another namespace has another leader. */
-static void an_object_of_another_namespace_or_kind_is_none(void **state)
+static void an_object_of_another_namespace_or_kind_is_none(void **)
 {
     static const char *const words[] = { "\"default\"", "\"Lease\"" };
-    (void)state;
     for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
         char other[16384];
         begin();
@@ -365,10 +350,9 @@ static void an_object_of_another_namespace_or_kind_is_none(void **state)
 }
 
 /* A proxy may have passed it on. So it begins no term, and a read decides. */
-static void a_write_with_a_strange_status_may_have_been_applied(void **state)
+static void a_write_with_a_strange_status_may_have_been_applied(void **)
 {
     static const int statuses[] = { 100, 307 };
-    (void)state;
     for (size_t i = 0; i < sizeof statuses / sizeof *statuses; i++) {
         char stored[16384];
         begin();

@@ -87,11 +87,10 @@ static void expect_lasting_heirs(const char *options, int lease_ms, int step_ms)
     stage_close(&stage);
 }
 
-static void healthy_heirs_stay_with_each_lease(void **state)
+static void healthy_heirs_stay_with_each_lease(void **)
 {
     static const int leases_s[] = { 2, 3, 5, 15, 60, 72, 73, 137, 600, 3600 };
     char options[COMMAND_LINE_MAX];
-    (void)state;
     for (size_t i = 0; i < sizeof leases_s / sizeof *leases_s; i++) {
         snprintf(options, sizeof options, "--lease-duration %ds" OUTLIVE, leases_s[i]);
         expect_lasting_heirs(options, leases_s[i] * S, leases_s[i] < 60 ? 20 : 500);
@@ -99,11 +98,10 @@ static void healthy_heirs_stay_with_each_lease(void **state)
 }
 
 /* From the shortest lease to the longest, with early and late deadlines, and with renewals from very often to just in time. */
-static void healthy_heirs_stay_with_each_deadline_and_interval(void **state)
+static void healthy_heirs_stay_with_each_deadline_and_interval(void **)
 {
     static const int leases_s[] = { 2, 15, 137, 43200 }, deadlines_percent[] = { 20, 65 }, intervals_percent[] = { 1, 4, 5, 33, 90 };
     char options[COMMAND_LINE_MAX];
-    (void)state;
     for (size_t i = 0; i < sizeof leases_s / sizeof *leases_s; i++)
         for (size_t k = 0; k < sizeof deadlines_percent / sizeof *deadlines_percent; k++)
             for (size_t n = 0; n < sizeof intervals_percent / sizeof *intervals_percent; n++) {
@@ -114,9 +112,8 @@ static void healthy_heirs_stay_with_each_deadline_and_interval(void **state)
             }
 }
 
-static void fast_failover_has_heirs_while_writes_are_slow(void **state)
+static void fast_failover_has_heirs_while_writes_are_slow(void **)
 {
-    (void)state;
     for (int write_ms = 500; write_ms <= 5 * S; write_ms += 500) {
         begin_fast_failover(write_ms);
         EXPECT(is_heir(b) && is_heir(c));
@@ -126,11 +123,10 @@ static void fast_failover_has_heirs_while_writes_are_slow(void **state)
 }
 
 /* Up to writes of three sevenths of the deadline, or three quarters of what the interval leaves of it. */
-static void slow_writes_leave_heirs_with_each_deadline_and_interval(void **state)
+static void slow_writes_leave_heirs_with_each_deadline_and_interval(void **)
 {
     static const int leases_s[] = { 2, 5, 15, 137, 43200 }, deadlines_percent[] = { 20, 65 }, intervals_percent[] = { 1, 4, 10, 33, 90 };
     char options[COMMAND_LINE_MAX];
-    (void)state;
     for (size_t i = 0; i < sizeof leases_s / sizeof *leases_s; i++)
         for (size_t k = 0; k < sizeof deadlines_percent / sizeof *deadlines_percent; k++)
             for (size_t n = 0; n < sizeof intervals_percent / sizeof *intervals_percent; n++)
@@ -148,9 +144,8 @@ static void slow_writes_leave_heirs_with_each_deadline_and_interval(void **state
 }
 
 /* Its old promise must not count again whenever the leader withholds its answers. */
-static void an_heir_that_gets_no_answers_stays_away_while_writes_are_slow(void **state)
+static void an_heir_that_gets_no_answers_stays_away_while_writes_are_slow(void **)
 {
-    (void)state;
     begin_fast_failover(4 * S);
     b->is_deaf_to_peers = c->is_deaf_to_peers = true;
     stage_run(&stage, 20 * S);
@@ -185,9 +180,8 @@ static void expect_heirs_from_late_promises(int standbys)
     }
 }
 
-static void a_leader_that_reads_promises_late_gets_heirs(void **state)
+static void a_leader_that_reads_promises_late_gets_heirs(void **)
 {
-    (void)state;
     for (int standbys = 2; standbys < STAGE_COPIES_MAX; standbys++) {
         begin_alone("--lease-duration 5s" OUTLIVE, STAGE_STEP_MS, 20 * S, 0);
         expect_heirs_from_late_promises(standbys);
@@ -195,9 +189,8 @@ static void a_leader_that_reads_promises_late_gets_heirs(void **state)
     }
 }
 
-static void a_leader_that_reads_promises_late_forgets_dead_standbys(void **state)
+static void a_leader_that_reads_promises_late_forgets_dead_standbys(void **)
 {
-    (void)state;
     begin_alone("--lease-duration 5s" OUTLIVE, STAGE_STEP_MS, 20 * S, 0);
     start_standbys(HEIRS_KNOWN_MAX, "--lease-duration 5s" OUTLIVE);
     stage_run(&stage, 5 * S);
@@ -211,9 +204,8 @@ static void a_leader_that_reads_promises_late_forgets_dead_standbys(void **state
 }
 
 /* A throttled leader neither renews nor reads, and has few chances to ask for a second promise. */
-static void a_leader_that_reads_promises_late_needs_only_one(void **state)
+static void a_leader_that_reads_promises_late_needs_only_one(void **)
 {
-    (void)state;
     begin_alone("--lease-duration 5s" OUTLIVE, STAGE_STEP_MS, 20 * S, 0);
     start_standbys(2, "--lease-duration 5s" OUTLIVE);
     stage_run(&stage, STAGE_STEP_MS);
@@ -231,9 +223,8 @@ static void a_leader_that_reads_promises_late_needs_only_one(void **state)
 }
 
 /* The leader cannot remember all of them, and only d can replace b. */
-static void a_dead_heir_is_replaced_among_many_useless_standbys(void **state)
+static void a_dead_heir_is_replaced_among_many_useless_standbys(void **)
 {
-    (void)state;
     for (int are_deaf = 0; are_deaf < 2; are_deaf++) {
         begin("--lease-duration 15s" OUTLIVE, STAGE_STEP_MS, 10 * S);
         for (struct copy *copy = d; copy < a + STAGE_COPIES_MAX; copy++) {
@@ -253,9 +244,8 @@ static void a_dead_heir_is_replaced_among_many_useless_standbys(void **state)
     }
 }
 
-static void a_dead_heir_is_replaced_as_soon_with_a_long_lease(void **state)
+static void a_dead_heir_is_replaced_as_soon_with_a_long_lease(void **)
 {
-    (void)state;
     begin("--lease-duration 137s" OUTLIVE, STAGE_STEP_MS, 30 * S);
     start(d, "--lease-duration 137s" OUTLIVE);
     stage_run(&stage, 30 * S);
@@ -266,9 +256,8 @@ static void a_dead_heir_is_replaced_as_soon_with_a_long_lease(void **state)
     stage_close(&stage);
 }
 
-static void an_heir_that_gets_no_answers_is_replaced(void **state)
+static void an_heir_that_gets_no_answers_is_replaced(void **)
 {
-    (void)state;
     begin("--lease-duration 15s" OUTLIVE, STAGE_STEP_MS, 10 * S);
     start(d, "--lease-duration 15s" OUTLIVE);
     b->is_deaf_to_peers = true;
@@ -278,10 +267,9 @@ static void an_heir_that_gets_no_answers_is_replaced(void **state)
     stage_close(&stage);
 }
 
-static void an_heir_that_misses_two_answers_stays(void **state)
+static void an_heir_that_misses_two_answers_stays(void **)
 {
     enum { BETWEEN_MESSAGES_MS = 1250 };
-    (void)state;
     begin("--lease-duration 15s" OUTLIVE, STAGE_STEP_MS, 10 * S);
     start(d, "--lease-duration 15s" OUTLIVE);
     for (int i = 0; i < 30; i++) {
@@ -292,9 +280,8 @@ static void an_heir_that_misses_two_answers_stays(void **state)
     stage_close(&stage);
 }
 
-static void an_heir_that_cannot_reach_the_server_is_replaced(void **state)
+static void an_heir_that_cannot_reach_the_server_is_replaced(void **)
 {
-    (void)state;
     begin("--lease-duration 15s" OUTLIVE, STAGE_STEP_MS, 10 * S);
     start(d, "--lease-duration 15s" OUTLIVE);
     b->is_cut_from_server = true;
@@ -318,9 +305,8 @@ static bool works_through_a_hang_of_5_s(const char *options, bool standby_dies)
 }
 
 /* docs/outlive.md, "The price". */
-static void fast_failover_needs_both_heirs_in_a_short_hang(void **state)
+static void fast_failover_needs_both_heirs_in_a_short_hang(void **)
 {
-    (void)state;
     assert_true(works_through_a_hang_of_5_s("--lease-duration 5s" OUTLIVE, false));
     assert_false(works_through_a_hang_of_5_s("--lease-duration 5s" OUTLIVE, true));
     assert_true(works_through_a_hang_of_5_s("", true));
@@ -328,9 +314,8 @@ static void fast_failover_needs_both_heirs_in_a_short_hang(void **state)
 }
 
 /* A rollout switches the option off, and the old leader dies in it. */
-static void a_standby_without_the_option_waits_for_the_lease_of_the_newest_record(void **state)
+static void a_standby_without_the_option_waits_for_the_lease_of_the_newest_record(void **)
 {
-    (void)state;
     for (int has_heirs = 0; has_heirs < 2; has_heirs++) {
         begin("--lease-duration 5s" OUTLIVE, STAGE_STEP_MS, 10 * S);
         start(d, "--lease-duration 5s");

@@ -119,16 +119,15 @@ static void await_renewal(void)
 
 static struct metrics_row metrics_of(const struct copy *copy)
 {
-    struct metrics_row row = { 0 };
+    struct metrics_row row = {};
     group_fill_metrics(copy->elector.elections[0], &row);
     return row;
 }
 
 /* ---- outages ---- */
 
-static void an_outage_of_two_minutes_stops_no_worker(void **state)
+static void an_outage_of_two_minutes_stops_no_worker(void **)
 {
-    (void)state;
     for (int pods = 1; pods <= 5; pods++)
         for (int phase_ms = 0; phase_ms < 2 * S; phase_ms += 650) {
             begin(pods, "");
@@ -146,9 +145,8 @@ static void an_outage_of_two_minutes_stops_no_worker(void **state)
         }
 }
 
-static void a_longer_outage_leaves_the_worker_its_time_to_stop(void **state)
+static void a_longer_outage_leaves_the_worker_its_time_to_stop(void **)
 {
-    (void)state;
     for (int pods = 1; pods <= 3; pods += 2) {
         open_stage("");
         a->program.stop_ms = 29 * S;
@@ -160,9 +158,8 @@ static void a_longer_outage_leaves_the_worker_its_time_to_stop(void **state)
     }
 }
 
-static void a_server_that_only_refuses_writes_stops_no_worker(void **state)
+static void a_server_that_only_refuses_writes_stops_no_worker(void **)
 {
-    (void)state;
     begin(3, "");
     a->forbidden_writes = b->forbidden_writes = c->forbidden_writes = "g";
     stage_run(&stage, OUTAGE_MS);
@@ -170,9 +167,8 @@ static void a_server_that_only_refuses_writes_stops_no_worker(void **state)
     stage_close(&stage);
 }
 
-static void an_outage_in_the_first_second_of_a_term_stops_no_worker(void **state)
+static void an_outage_in_the_first_second_of_a_term_stops_no_worker(void **)
 {
-    (void)state;
     for (int pods = 1; pods <= 3; pods++) {
         begin(pods + 1, "");
         copy_terminate(a);
@@ -185,9 +181,8 @@ static void an_outage_in_the_first_second_of_a_term_stops_no_worker(void **state
     }
 }
 
-static void an_outage_just_after_a_standby_has_left_or_come_stops_no_worker(void **state)
+static void an_outage_just_after_a_standby_has_left_or_come_stops_no_worker(void **)
 {
-    (void)state;
     for (int pods = 2; pods <= 3; pods++)
         for (int returns = 0; returns < 2; returns++) {
             begin(pods, "");
@@ -204,9 +199,8 @@ static void an_outage_just_after_a_standby_has_left_or_come_stops_no_worker(void
         }
 }
 
-static void an_outage_stops_no_slot_although_no_pod_is_spare(void **state)
+static void an_outage_stops_no_slot_although_no_pod_is_spare(void **)
 {
-    (void)state;
     for (int pods = 2; pods <= 4; pods++) {
         begin(pods, pods == 2 ? "--slots 2" : "--slots 3");
         stage_run(&stage, SHORT_MS);
@@ -219,9 +213,8 @@ static void an_outage_stops_no_slot_although_no_pod_is_spare(void **state)
     }
 }
 
-static void standbys_of_an_unproven_revision_are_heirs(void **state)
+static void standbys_of_an_unproven_revision_are_heirs(void **)
 {
-    (void)state;
     begin(3, "--revision one --healthy-after 10m");
     EXPECT(mark().heir[1]);
     hang(OUTAGE_MS);
@@ -237,9 +230,8 @@ static void standbys_of_an_unproven_revision_are_heirs(void **state)
 }
 
 /* The leader cannot tell the other heir that it has chosen another one. */
-static void an_heir_that_ends_in_an_outage_stops_the_worker(void **state)
+static void an_heir_that_ends_in_an_outage_stops_the_worker(void **)
 {
-    (void)state;
     begin(3, "");
     stage_hang(&stage, true);
     stage_run(&stage, 20 * S);
@@ -251,9 +243,8 @@ static void an_heir_that_ends_in_an_outage_stops_the_worker(void **state)
 
 /* ---- failover ---- */
 
-static void a_lost_node_costs_the_short_lease(void **state)
+static void a_lost_node_costs_the_short_lease(void **)
 {
-    (void)state;
     for (int pods = 2; pods <= 4; pods++) {
         begin(pods, "");
         copy_kill(a);
@@ -264,9 +255,8 @@ static void a_lost_node_costs_the_short_lease(void **state)
 }
 
 /* The standbys may see the term first, or miss an answer. The leader must not take itself for alone. */
-static void a_node_that_is_lost_early_in_a_term_costs_the_short_lease(void **state)
+static void a_node_that_is_lost_early_in_a_term_costs_the_short_lease(void **)
 {
-    (void)state;
     for (int after_ms = 0; after_ms <= 3 * S; after_ms += 250) {
         begin(3, "");
         copy_terminate(a);
@@ -279,9 +269,8 @@ static void a_node_that_is_lost_early_in_a_term_costs_the_short_lease(void **sta
     }
 }
 
-static void a_node_that_is_lost_during_a_long_handover_costs_the_short_lease(void **state)
+static void a_node_that_is_lost_during_a_long_handover_costs_the_short_lease(void **)
 {
-    (void)state;
     open_stage("");
     a->program.stop_ms = 29 * S;
     add_pods(3);
@@ -292,9 +281,8 @@ static void a_node_that_is_lost_during_a_long_handover_costs_the_short_lease(voi
     stage_close(&stage);
 }
 
-static void the_standby_with_the_highest_priority_takes_over(void **state)
+static void the_standby_with_the_highest_priority_takes_over(void **)
 {
-    (void)state;
     open_stage("--priority 2 --place east");
     add_pods(1);
     options = "--priority 1 --place west";
@@ -309,10 +297,9 @@ static void the_standby_with_the_highest_priority_takes_over(void **state)
     stage_close(&stage);
 }
 
-static void heirs_give_up_a_leader_that_alone_is_cut_off(void **state)
+static void heirs_give_up_a_leader_that_alone_is_cut_off(void **)
 {
     static const char *const variants[] = { "", "--outlive 1h", KEY_FILE };
-    (void)state;
     for (size_t i = 0; i < sizeof variants / sizeof *variants; i++) {
         begin(3, variants[i]);
         a->is_cut_from_server = true;
@@ -321,9 +308,8 @@ static void heirs_give_up_a_leader_that_alone_is_cut_off(void **state)
     }
 }
 
-static void a_leader_may_come_back_later_than_its_heirs(void **state)
+static void a_leader_may_come_back_later_than_its_heirs(void **)
 {
-    (void)state;
     begin(3, "");
     a->is_cut_from_server = b->is_cut_from_server = c->is_cut_from_server = true;
     stage_run(&stage, 60 * S);
@@ -337,9 +323,8 @@ static void a_leader_may_come_back_later_than_its_heirs(void **state)
 
 /* ---- blocked UDP ---- */
 
-static void blocked_udp_costs_the_outage_but_not_the_failover(void **state)
+static void blocked_udp_costs_the_outage_but_not_the_failover(void **)
 {
-    (void)state;
     for (int only_answers = 0; only_answers < 2; only_answers++) {
         open_stage("");
         b->is_deaf_to_peers = c->is_deaf_to_peers = true;
@@ -357,9 +342,8 @@ static void blocked_udp_costs_the_outage_but_not_the_failover(void **state)
 }
 
 /* It may see the record before the leader answers it again. */
-static void a_standby_that_was_cut_off_does_not_object(void **state)
+static void a_standby_that_was_cut_off_does_not_object(void **)
 {
-    (void)state;
     begin(2, "");
     b->is_cut_from_server = b->is_cut_from_peers = true;
     stage_run(&stage, SETTLE_MS);
@@ -374,9 +358,8 @@ static void a_standby_that_was_cut_off_does_not_object(void **state)
 }
 
 /* Its objection would come later. */
-static void a_standby_that_gets_no_answers_keeps_the_leader_from_being_its_own_heir(void **state)
+static void a_standby_that_gets_no_answers_keeps_the_leader_from_being_its_own_heir(void **)
 {
-    (void)state;
     begin(1, "");
     b->is_deaf_to_peers = true;
     start(b);
@@ -386,9 +369,8 @@ static void a_standby_that_gets_no_answers_keeps_the_leader_from_being_its_own_h
 }
 
 /* As in a rollout that adds or removes it. */
-static void a_standby_with_a_key_file_objects_too(void **state)
+static void a_standby_with_a_key_file_objects_too(void **)
 {
-    (void)state;
     begin(1, "");
     options = KEY_FILE;
     start(b);
@@ -400,9 +382,8 @@ static void a_standby_with_a_key_file_objects_too(void **state)
 
 /* ---- installations and reboots ---- */
 
-static void a_first_worker_starts_at_once(void **state)
+static void a_first_worker_starts_at_once(void **)
 {
-    (void)state;
     for (int has_empty_lease = 0; has_empty_lease < 2; has_empty_lease++) {
         open_stage("");
         if (has_empty_lease)
@@ -413,9 +394,8 @@ static void a_first_worker_starts_at_once(void **state)
     }
 }
 
-static void a_worker_starts_at_once_after_all_pods_have_released(void **state)
+static void a_worker_starts_at_once_after_all_pods_have_released(void **)
 {
-    (void)state;
     for (int pods = 1; pods <= 3; pods += 2) {
         begin(pods, "");
         for (struct copy *copy = a; copy < a + pods; copy++)
@@ -427,9 +407,8 @@ static void a_worker_starts_at_once_after_all_pods_have_released(void **state)
     }
 }
 
-static void a_healthy_workload_on_one_machine_is_quiet(void **state)
+static void a_healthy_workload_on_one_machine_is_quiet(void **)
 {
-    (void)state;
     for (int pods = 1; pods <= 4; pods++) {
         open_stage("");
         a->machine = b->machine = c->machine = d->machine = 1;
@@ -441,9 +420,8 @@ static void a_healthy_workload_on_one_machine_is_quiet(void **state)
     }
 }
 
-static void a_reboot_costs_the_short_lease(void **state)
+static void a_reboot_costs_the_short_lease(void **)
 {
-    (void)state;
     for (int pods = 1; pods <= 3; pods += 2) {
         begin(pods, "");
         kill_all();
@@ -460,9 +438,8 @@ static void a_reboot_costs_the_short_lease(void **state)
 }
 
 /* The leader works on behind a partition. A second process in its Pod is no evidence, and neither is another Pod on another machine. */
-static void only_the_same_pod_under_another_boot_id_is_evidence(void **state)
+static void only_the_same_pod_under_another_boot_id_is_evidence(void **)
 {
-    (void)state;
     for (int is_same_pod = 0; is_same_pod < 2; is_same_pod++) {
         begin(1, "");
         a->is_cut_from_server = a->is_cut_from_peers = true;
@@ -473,9 +450,8 @@ static void only_the_same_pod_under_another_boot_id_is_evidence(void **state)
     }
 }
 
-static void a_new_pod_takes_the_age_of_the_record_off_the_long_lease(void **state)
+static void a_new_pod_takes_the_age_of_the_record_off_the_long_lease(void **)
 {
-    (void)state;
     for (int age_ms = 0; age_ms <= 2 * LONG_MS; age_ms += 60 * S) {
         begin(3, "");
         kill_all();
@@ -487,9 +463,8 @@ static void a_new_pod_takes_the_age_of_the_record_off_the_long_lease(void **stat
     }
 }
 
-static void the_age_does_not_count_with_a_key_file(void **state)
+static void the_age_does_not_count_with_a_key_file(void **)
 {
-    (void)state;
     begin(3, KEY_FILE);
     kill_all();
     stage_run(&stage, 2 * LONG_MS);
@@ -499,9 +474,8 @@ static void the_age_does_not_count_with_a_key_file(void **state)
 }
 
 /* The leader works on behind a partition. */
-static void wrong_clocks_of_the_pods_do_not_age_the_record(void **state)
+static void wrong_clocks_of_the_pods_do_not_age_the_record(void **)
 {
-    (void)state;
     open_stage("");
     a->wall_offset_ns = -3600 * NS_PER_S;
     b->wall_offset_ns = 3600 * NS_PER_S;
@@ -512,9 +486,8 @@ static void wrong_clocks_of_the_pods_do_not_age_the_record(void **state)
     stage_close(&stage);
 }
 
-static void a_new_pod_says_at_once_why_it_waits(void **state)
+static void a_new_pod_says_at_once_why_it_waits(void **)
 {
-    (void)state;
     for (int age_ms = 0; age_ms <= 30 * S; age_ms += 30 * S) {
         begin(3, "");
         kill_all();
@@ -530,9 +503,8 @@ static void a_new_pod_says_at_once_why_it_waits(void **state)
     }
 }
 
-static void the_wait_after_a_deletion_is_reported(void **state)
+static void the_wait_after_a_deletion_is_reported(void **)
 {
-    (void)state;
     begin(1, "");
     copy_kill(a);
     start(b);
@@ -543,9 +515,8 @@ static void the_wait_after_a_deletion_is_reported(void **state)
     stage_close(&stage);
 }
 
-static void a_standby_without_outlive_advises_no_release_either(void **state)
+static void a_standby_without_outlive_advises_no_release_either(void **)
 {
-    (void)state;
     begin(1, "");
     options = "--outlive 0s";
     start(b);
@@ -567,22 +538,20 @@ static struct election_settings settings_with(const char *more_options)
     return s;
 }
 
-static void other_options_switch_the_default_off(void **state)
+static void other_options_switch_the_default_off(void **)
 {
     static const char *const variants[] = {
         "--outlive 0s",      "--lease-duration 42s", "--lock configmap",        "--peer-lease 15s",
         "--on-outage pause", "--once-every 1h",      "--once-every 1h --rerun", "--outlive-key-file /unused"
     };
-    (void)state;
     assert_int_equal(settings_with("").outlive_ns, LONG_MS * NS_PER_MS);
     assert_int_not_equal(settings_with("--renew-deadline 5m").outlive_ns, 0);
     for (size_t i = 0; i < sizeof variants / sizeof *variants; i++)
         assert_int_equal(settings_with(variants[i]).outlive_ns, 0);
 }
 
-static void outlive_does_not_shorten_the_time_to_stop(void **state)
+static void outlive_does_not_shorten_the_time_to_stop(void **)
 {
-    (void)state;
     int64_t lease_ns = settings_with("--stop-timeout 4m --outlive 0s").lease_duration_ns;
     assert_int_equal(settings_with("--stop-timeout 4m").lease_duration_ns, lease_ns);
     assert_int_equal(settings_with("--stop-timeout 4m --outlive 2m").lease_duration_ns, lease_ns);

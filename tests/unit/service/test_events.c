@@ -27,9 +27,8 @@ static void lead_and_end(struct script *w, leasehold_group *g, int n)
     }
 }
 
-static void unread_terms_collapse_but_the_present_one_is_told(void **state)
+static void unread_terms_collapse_but_the_present_one_is_told(void **)
 {
-    (void)state;
     struct script *w = script_open(NULL, NULL);
     leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     script_lead(w);
@@ -57,9 +56,8 @@ static void unread_terms_collapse_but_the_present_one_is_told(void **state)
     script_close(w);
 }
 
-static void warnings_are_bounded(void **state)
+static void warnings_are_bounded(void **)
 {
-    (void)state;
     struct script *w = script_open(NULL, NULL);
     leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     struct call *get = script_take(w, "GET", "/g");
@@ -89,9 +87,8 @@ static void warnings_are_bounded(void **state)
     script_close(w);
 }
 
-static void accessors_take_null_and_say_what_they_know(void **state)
+static void accessors_take_null_and_say_what_they_know(void **)
 {
-    (void)state;
     assert_int_equal(leasehold_event_kind(NULL), 0);
     assert_string_equal(leasehold_event_name(NULL), "");
     assert_null(leasehold_event_group(NULL));
@@ -116,9 +113,8 @@ static void accessors_take_null_and_say_what_they_know(void **state)
     assert_int_equal(leasehold_version(), LEASEHOLD_VERSION_NUMBER);
 }
 
-static void bad_groups_are_refused(void **state)
+static void bad_groups_are_refused(void **)
 {
-    (void)state;
     struct script *w = script_open(NULL, NULL);
     char error[256], name[300];
     assert_int_equal(leasehold_group_open(NULL, w->s, "No_Name", LEASEHOLD_CANDIDATE, NULL), LEASEHOLD_ERR_ARGUMENT);
@@ -146,9 +142,8 @@ static void bad_groups_are_refused(void **state)
     script_close(w);
 }
 
-static void a_record_is_shown_as_far_as_the_caller_knows_it(void **state)
+static void a_record_is_shown_as_far_as_the_caller_knows_it(void **)
 {
-    (void)state;
     struct script *w = script_open(NULL, NULL);
     leasehold_group *g = script_group(w, "g", LEASEHOLD_OBSERVER);
     struct leasehold_record r = { .size = sizeof r };

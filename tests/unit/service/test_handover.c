@@ -86,7 +86,7 @@ static void stand_by(const struct kind *of, const char *holder)
     struct call *get = script_take(w, "GET", of->path);
     watch = script_take_watch(w, "watch=");
     script_stream_open(w, watch);
-    char *text = object(10, holder, &(struct handover){ 0 });
+    char *text = object(10, holder, &(struct handover){});
     script_answer(w, get, 200, text);
     free(text);
     script_event(w, LEASEHOLD_EVENT_LEADER_CHANGED);
@@ -131,9 +131,8 @@ static void answers(const struct call *c, unsigned version, const char *holder, 
 
 /* ---- offers ---- */
 
-static void who_is_named_accepts_and_nothing_else_changes(void **state)
+static void who_is_named_accepts_and_nothing_else_changes(void **)
 {
-    (void)state;
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
         struct handover h = offer("a");
         stand_by(&kinds[i], "b");
@@ -148,9 +147,8 @@ static void who_is_named_accepts_and_nothing_else_changes(void **state)
     }
 }
 
-static void a_request_beside_the_offer_stays(void **state)
+static void a_request_beside_the_offer_stays(void **)
 {
-    (void)state;
     struct handover h = offer("a");
     h.token = 7;
     snprintf(h.to, sizeof h.to, "c");
@@ -162,9 +160,8 @@ static void a_request_beside_the_offer_stays(void **state)
     end();
 }
 
-static void what_is_not_offered_to_us_now_is_not_answered(void **state)
+static void what_is_not_offered_to_us_now_is_not_answered(void **)
 {
-    (void)state;
     struct handover to_another = offer("c"), of_another_term = offer("a"), answered = offer("a");
     of_another_term.offer.token = 6;
     answered.offer.answer = HANDOVER_DECLINED;
@@ -177,9 +174,8 @@ static void what_is_not_offered_to_us_now_is_not_answered(void **state)
     end();
 }
 
-static void who_never_stands_again_declines(void **state)
+static void who_never_stands_again_declines(void **)
 {
-    (void)state;
     const struct handover h = offer("a");
     stand_by(&kinds[0], "b");
     assert_int_equal(leasehold_group_resign(g, LEASEHOLD_NEVER), 0);
@@ -192,9 +188,8 @@ static void who_never_stands_again_declines(void **state)
 }
 
 /* The leader renews while the answer is on its way. */
-static void an_answer_that_loses_a_race_is_written_again(void **state)
+static void an_answer_that_loses_a_race_is_written_again(void **)
 {
-    (void)state;
     const struct handover h = offer("a");
     for (int told_first = 0; told_first < 2; told_first++) {
         stand_by(&kinds[0], "b");
@@ -213,9 +208,8 @@ static void an_answer_that_loses_a_race_is_written_again(void **state)
     }
 }
 
-static void a_refused_answer_is_tried_with_the_next_renewal(void **state)
+static void a_refused_answer_is_tried_with_the_next_renewal(void **)
 {
-    (void)state;
     const struct handover h = offer("a");
     stand_by(&kinds[0], "b");
     w->refuse_starts = 1;
@@ -251,9 +245,8 @@ static void ask_leader(unsigned version, uint64_t token, bool inexact)
 }
 
 /* A request for an earlier term is in the lock until the first renewal. */
-static void a_leader_ignores_requests_for_other_terms(void **state)
+static void a_leader_ignores_requests_for_other_terms(void **)
 {
-    (void)state;
     for (int inexact = 0; inexact < 2; inexact++) {
         kind = &kinds[0];
         w = script_open(NULL, NULL);
@@ -295,9 +288,8 @@ static bool renewal_keeps(const struct kind *of, const struct handover *h)
     return keeps;
 }
 
-static void a_renewal_removes_only_what_is_about_earlier_terms(void **state)
+static void a_renewal_removes_only_what_is_about_earlier_terms(void **)
 {
-    (void)state;
     const struct handover_offer earlier = { .token = 7, .id = "9c", .to = "c" }, present = { .token = 12, .id = "9c", .to = "c" };
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
         assert_false(renewal_keeps(&kinds[i], &(struct handover){ .token = 7, .to = "a" }));
@@ -309,9 +301,8 @@ static void a_renewal_removes_only_what_is_about_earlier_terms(void **state)
 }
 
 /* The other candidates read from it which of them goes first. */
-static void a_release_keeps_the_request_for_its_term(void **state)
+static void a_release_keeps_the_request_for_its_term(void **)
 {
-    (void)state;
     kind = &kinds[0];
     w = script_open("confirm-stop", "yes");
     g = script_group(w, "g", LEASEHOLD_CANDIDATE);
@@ -332,7 +323,7 @@ static void a_release_keeps_the_request_for_its_term(void **state)
 static unsigned renew(unsigned version, int until_s)
 {
     for (int s = 0; s < until_s; s += 3) {
-        show(++version, "b", &(struct handover){ 0 });
+        show(++version, "b", &(struct handover){});
         if (s + 3 < until_s)
             script_nothing(w);
         script_advance(w, 3000);
@@ -340,9 +331,8 @@ static unsigned renew(unsigned version, int until_s)
     return version;
 }
 
-static void a_higher_priority_takes_over_when_it_has_been_ready_for_a_while(void **state)
+static void a_higher_priority_takes_over_when_it_has_been_ready_for_a_while(void **)
 {
-    (void)state;
     own_priority = "here=5,there=9";
     leaders_priority = 4;
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
@@ -352,7 +342,7 @@ static void a_higher_priority_takes_over_when_it_has_been_ready_for_a_while(void
         struct call *get = script_take(w, "GET", kind->path);
         watch = script_take_watch(w, "watch=");
         script_stream_open(w, watch);
-        char *text = object(10, "b", &(struct handover){ 0 });
+        char *text = object(10, "b", &(struct handover){});
         script_answer(w, get, 200, text);
         free(text);
         script_event(w, LEASEHOLD_EVENT_LEADER_CHANGED);
@@ -374,7 +364,7 @@ static void a_higher_priority_takes_over_when_it_has_been_ready_for_a_while(void
 static int asks_after(unsigned *version)
 {
     for (int s = 0; s < 4000; s += 3) {
-        show(++*version, "b", &(struct handover){ 0 });
+        show(++*version, "b", &(struct handover){});
         if (w->taken < w->count)
             return s;
         script_advance(w, 3000);
@@ -382,9 +372,8 @@ static int asks_after(unsigned *version)
     return 0;
 }
 
-static void a_takeover_that_did_not_last_is_not_repeated_soon(void **state)
+static void a_takeover_that_did_not_last_is_not_repeated_soon(void **)
 {
-    (void)state;
     static const struct {
         int count, led_s, asks_s;
     } cases[] = { { 0, 0, 30 },   { 1, 5, 240 },     { 1, 239, 240 }, { 1, 240, 30 },
@@ -405,9 +394,8 @@ static void a_takeover_that_did_not_last_is_not_repeated_soon(void **state)
     acquired_us = 1;
 }
 
-static void a_takeover_is_noted_in_the_lock(void **state)
+static void a_takeover_is_noted_in_the_lock(void **)
 {
-    (void)state;
     own_priority = "5";
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
         unsigned version = 10;
@@ -436,9 +424,8 @@ static void a_takeover_is_noted_in_the_lock(void **state)
 }
 
 /* Its work may be frozen, and continues with its next renewal. */
-static void a_leader_that_has_missed_renewals_is_left_in_peace(void **state)
+static void a_leader_that_has_missed_renewals_is_left_in_peace(void **)
 {
-    (void)state;
     unsigned version = 10;
     own_priority = "5";
     stand_by(&kinds[0], "b");
@@ -452,9 +439,8 @@ static void a_leader_that_has_missed_renewals_is_left_in_peace(void **state)
     own_priority = "0";
 }
 
-static void an_equal_priority_waits(void **state)
+static void an_equal_priority_waits(void **)
 {
-    (void)state;
     own_priority = "5";
     leaders_priority = 5;
     stand_by(&kinds[0], "b");
@@ -489,9 +475,8 @@ static void lead_with_priority(void)
 }
 
 /* Otherwise a candidate whose worker always hangs would take the lock again and again. */
-static void a_leader_that_has_resigned_leaves_the_next_one_in_peace(void **state)
+static void a_leader_that_has_resigned_leaves_the_next_one_in_peace(void **)
 {
-    (void)state;
     lead_with_priority();
     resign_and_release(11);
     renew(11, 60);
@@ -501,9 +486,8 @@ static void a_leader_that_has_resigned_leaves_the_next_one_in_peace(void **state
 }
 
 /* There was no other candidate, so it led again. That ends its resignation. */
-static void a_leader_that_has_led_again_takes_over_as_before(void **state)
+static void a_leader_that_has_led_again_takes_over_as_before(void **)
 {
-    (void)state;
     lead_with_priority();
     resign_and_release(11);
     script_advance(w, 2500);
@@ -514,12 +498,12 @@ static void a_leader_that_has_led_again_takes_over_as_before(void **state)
     script_advance(w, 4000);
     put = script_take(w, "PUT", kind->path);
     script_answer(w, put, 200, script_stored(put, 13));
-    show(14, "b", &(struct handover){ 0 });
+    show(14, "b", &(struct handover){});
     script_event(w, LEASEHOLD_EVENT_STOP_WORK);
     assert_int_equal(leasehold_group_work_stopped(g, leasehold_event_term(&w->s->current)), 0);
     script_turn(w);
     struct call *get = script_take(w, "GET", kind->path);
-    char *text = object(14, "b", &(struct handover){ 0 });
+    char *text = object(14, "b", &(struct handover){});
     script_answer(w, get, 200, text);
     free(text);
     renew(14, 33);
@@ -531,9 +515,8 @@ static void a_leader_that_has_led_again_takes_over_as_before(void **state)
 }
 
 /* All others hold back, so it would let nobody go first. */
-static void a_named_candidate_acquires_at_once_whatever_its_priority(void **state)
+static void a_named_candidate_acquires_at_once_whatever_its_priority(void **)
 {
-    (void)state;
     leaders_priority = 10;
     stand_by(&kinds[0], "b");
     show(11, "b", &(struct handover){ .token = 7, .to = "a" });
@@ -550,18 +533,17 @@ static void a_named_candidate_acquires_at_once_whatever_its_priority(void **stat
 }
 
 /* A hold-off for a request ends when another candidate leads. That of the program does not. */
-static void the_programs_hold_off_outlasts_a_handover(void **state)
+static void the_programs_hold_off_outlasts_a_handover(void **)
 {
-    (void)state;
     stand_by(&kinds[0], "b");
     released = true;
     show(11, "b", &(struct handover){ .token = 7, .to = "c" });
     assert_int_equal(leasehold_group_resign(g, 60 * NS_PER_S), 0);
     script_turn(w);
     released = false;
-    show(12, "c", &(struct handover){ 0 });
+    show(12, "c", &(struct handover){});
     released = true;
-    show(13, "c", &(struct handover){ 0 });
+    show(13, "c", &(struct handover){});
     released = false;
 
     script_advance(w, 5000);
@@ -615,9 +597,8 @@ static bool asks_beside(const struct handover *h)
     return requests > 0;
 }
 
-static void a_member_replaces_no_request_or_offer_of_the_present_term(void **state)
+static void a_member_replaces_no_request_or_offer_of_the_present_term(void **)
 {
-    (void)state;
     struct handover offered = offer("c");
     assert_true(asks_beside(&(struct handover){ .token = 6, .to = "c" }));
     assert_false(asks_beside(&(struct handover){ .token = 7 }));

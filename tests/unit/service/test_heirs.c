@@ -112,9 +112,8 @@ static void begin_as_standby(void)
         script_advance(w, QUICK_MS / 3);
 }
 
-static void test_a_standby_promises_and_says_so_in_its_next_message(void **state)
+static void test_a_standby_promises_and_says_so_in_its_next_message(void **)
 {
-    (void)state;
     const leasehold_time asked = { 77, 78, 0 };
     begin_as_standby();
     struct heir_message first = told();
@@ -135,9 +134,8 @@ static void test_a_standby_promises_and_says_so_in_its_next_message(void **state
     end();
 }
 
-static void test_an_heir_withdraws_although_an_edit_makes_it_wait_longer(void **state)
+static void test_an_heir_withdraws_although_an_edit_makes_it_wait_longer(void **)
 {
-    (void)state;
     begin(1);
     struct election_event backup = { .kind = ELECTION_WATCHED,
                                      .record = *election_record(&g->election),
@@ -199,44 +197,39 @@ static struct call *first_write_of_an_heir(int read_ms, enum watch_activity acti
     return &w->calls[w->count - 1];
 }
 
-static void test_an_heir_notes_its_withdrawal_if_there_is_time_before_its_turn(void **state)
+static void test_an_heir_notes_its_withdrawal_if_there_is_time_before_its_turn(void **)
 {
-    (void)state;
     begin(1);
     assert_non_null(strstr(first_write_of_an_heir(100, WATCH_FALLS_SILENT)->body, "leasehold.dev/withdrawn"));
     end();
 }
 
-static void test_an_heir_notes_its_withdrawal_although_a_write_was_once_refused(void **state)
+static void test_an_heir_notes_its_withdrawal_although_a_write_was_once_refused(void **)
 {
-    (void)state;
     begin(0);
     script_answer(w, script_take(w, "PUT", "/leases/g"), 429, "");
     assert_non_null(strstr(first_write_of_an_heir(100, WATCH_STAYS_BUSY)->body, "leasehold.dev/withdrawn"));
     end();
 }
 
-static void test_on_a_slow_server_an_heir_writes_no_note_before_it_acquires(void **state)
+static void test_on_a_slow_server_an_heir_writes_no_note_before_it_acquires(void **)
 {
-    (void)state;
     begin(1);
     assert_null(strstr(first_write_of_an_heir(2000, WATCH_FALLS_SILENT)->body, "leasehold.dev/withdrawn"));
     assert_true(election_is_writing(&g->election));
     end();
 }
 
-static void test_on_a_slow_server_an_heir_that_holds_back_notes_its_withdrawal(void **state)
+static void test_on_a_slow_server_an_heir_that_holds_back_notes_its_withdrawal(void **)
 {
-    (void)state;
     begin(1);
     leasehold_group_resign(g, 60 * NS_PER_S);
     assert_non_null(strstr(first_write_of_an_heir(2000, WATCH_FALLS_SILENT)->body, "leasehold.dev/withdrawn"));
     end();
 }
 
-static void test_a_leader_names_heirs_on_other_machines_first(void **state)
+static void test_a_leader_names_heirs_on_other_machines_first(void **)
 {
-    (void)state;
     const leasehold_time time = { 5, 6, 0 };
     begin_as_leader();
     receive(B, "10.0.0.2:1", OWN_PLACE, time, w->now);
@@ -263,9 +256,8 @@ static void test_a_leader_names_heirs_on_other_machines_first(void **state)
     end();
 }
 
-static void test_a_leader_names_heirs_in_other_places_first(void **state)
+static void test_a_leader_names_heirs_in_other_places_first(void **)
 {
-    (void)state;
     begin_as_leader();
     receive(B, "10.0.0.2:1", 1, once, w->now);
     zone = told().zone;
@@ -287,9 +279,8 @@ static void test_a_leader_names_heirs_in_other_places_first(void **state)
     end();
 }
 
-static void test_an_old_promise_makes_no_heir(void **state)
+static void test_an_old_promise_makes_no_heir(void **)
 {
-    (void)state;
     begin_as_leader();
     receive(B, "10.0.0.2:1", 1, once, time_after(w->now, -11 * NS_PER_S));
     assert_int_equal(election_wanted_heirs(&g->election)[0], 0);
@@ -299,9 +290,8 @@ static void test_an_old_promise_makes_no_heir(void **state)
 }
 
 /* A leader that is frozen most of the time reads each promise late. */
-static void test_a_further_promise_counts_even_if_it_is_old(void **state)
+static void test_a_further_promise_counts_even_if_it_is_old(void **)
 {
-    (void)state;
     begin_as_leader();
     receive(B, "10.0.0.2:1", 1, once, time_after(w->now, -12 * NS_PER_S));
     receive(B, "10.0.0.2:1", 1, once, time_after(w->now, -12 * NS_PER_S));
@@ -312,9 +302,8 @@ static void test_a_further_promise_counts_even_if_it_is_old(void **state)
 }
 
 /* Nobody would take over from it, and the others would wait for the long lease. */
-static void test_a_candidate_that_would_not_take_over_is_no_heir(void **state)
+static void test_a_candidate_that_would_not_take_over_is_no_heir(void **)
 {
-    (void)state;
     begin_as_leader();
     is_able = false;
     receive(B, "10.0.0.2:1", 1, (leasehold_time){ 5, 6, 0 }, w->now);
@@ -328,9 +317,8 @@ static void test_a_candidate_that_would_not_take_over_is_no_heir(void **state)
     end();
 }
 
-static void test_a_standby_says_whether_it_is_able_to_take_over(void **state)
+static void test_a_standby_says_whether_it_is_able_to_take_over(void **)
 {
-    (void)state;
     begin(1);
     script_turn(w);
     assert_true(told().is_able);
@@ -342,9 +330,8 @@ static void test_a_standby_says_whether_it_is_able_to_take_over(void **state)
 }
 
 /* A leader that cannot reach the server does not see the request. */
-static void test_nobody_promises_to_a_leader_that_is_asked_to_hand_over(void **state)
+static void test_nobody_promises_to_a_leader_that_is_asked_to_hand_over(void **)
 {
-    (void)state;
     begin(1);
     script_turn(w);
     char *text = lock(11, election_nonce(&g->election));
@@ -366,9 +353,8 @@ static void test_nobody_promises_to_a_leader_that_is_asked_to_hand_over(void **s
     end();
 }
 
-static void test_only_an_exact_answer_gets_a_promise(void **state)
+static void test_only_an_exact_answer_gets_a_promise(void **)
 {
-    (void)state;
     begin_as_standby();
     leasehold_time sent = told().time, other = sent;
     other.raw_ns++;
@@ -382,7 +368,7 @@ static void test_only_an_exact_answer_gets_a_promise(void **state)
     receive(B, "10.0.0.2:4041", 1, once, sent);
     assert_int_equal(election_expires_at(&g->election).boot_ns, wait_ns + NS_PER_S);
     script_advance(w, 100);
-    receive(B, "10.0.0.2:4041", 1, once, (leasehold_time){ 0 }); /* no message is unanswered */
+    receive(B, "10.0.0.2:4041", 1, once, (leasehold_time){}); /* no message is unanswered */
     assert_int_equal(election_expires_at(&g->election).boot_ns, wait_ns + NS_PER_S);
     end();
 }

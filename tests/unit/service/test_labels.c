@@ -84,18 +84,16 @@ static void on_log(const char *line)
     requests.warnings += strstr(line, "own-pod-policy.yaml") != NULL;
 }
 
-static int open_stage(void **state)
+static int open_stage(void **)
 {
-    (void)state;
     stage = (struct stage){ .on_log = on_log };
     requests = (struct requests){ .message = "" };
     stage_open(&stage);
     return 0;
 }
 
-static int close_stage(void **state)
+static int close_stage(void **)
 {
-    (void)state;
     stage_close(&stage);
     return 0;
 }
@@ -165,9 +163,8 @@ static void lose_a(const char *words)
 
 /* ---- one lock ---- */
 
-static void the_new_leader_takes_the_label(void **state)
+static void the_new_leader_takes_the_label(void **)
 {
-    (void)state;
     lose_a(PLAIN);
     await_work(b);
     EXPECT(!is_labelled("a") && is_labelled("b") && pod_has("a", "labels", "app"));
@@ -175,9 +172,8 @@ static void the_new_leader_takes_the_label(void **state)
     EXPECT(requests.removals == 1 && requests.warnings == 0);
 }
 
-static void also_with_a_configmap_and_after_a_late_start(void **state)
+static void also_with_a_configmap_and_after_a_late_start(void **)
 {
-    (void)state;
     start(a, "a", PLAIN " --lock configmap");
     await_work(a);
     copy_kill(a);
@@ -188,10 +184,9 @@ static void also_with_a_configmap_and_after_a_late_start(void **state)
     EXPECT(!is_labelled("a") && is_labelled("b"));
 }
 
-static void also_with_the_longest_names(void **state)
+static void also_with_the_longest_names(void **)
 {
     char pod[POD_NAME_MAX + 1] = "", label[400], words[450];
-    (void)state;
     memset(pod, 'p', POD_NAME_MAX);
     snprintf(label, sizeof label, "%.253s/%.63s=v", pod, pod);
     snprintf(words, sizeof words, "g --label-pod %s", label);
@@ -208,9 +203,8 @@ static void also_with_the_longest_names(void **state)
     EXPECT(pod_has("b", "labels", label) && !pod_has(pod, "labels", label));
 }
 
-static void a_release_needs_no_removal(void **state)
+static void a_release_needs_no_removal(void **)
 {
-    (void)state;
     start(a, "a", PLAIN);
     start(b, "b", PLAIN);
     copy_terminate(a);
@@ -221,9 +215,8 @@ static void a_release_needs_no_removal(void **state)
     EXPECT(!is_labelled("a") && is_labelled("b") && requests.removals == 0 && requests.patches == patches);
 }
 
-static void a_restarted_container_keeps_its_label(void **state)
+static void a_restarted_container_keeps_its_label(void **)
 {
-    (void)state;
     start(a, "a_1", PLAIN);
     copy_kill(a);
     start(a, "a_2", PLAIN);
@@ -232,28 +225,25 @@ static void a_restarted_container_keeps_its_label(void **state)
     EXPECT(is_labelled("a") && requests.removals == 0);
 }
 
-static void another_value_stays(void **state)
+static void another_value_stays(void **)
 {
-    (void)state;
     lose_a(PLAIN);
     assert_int_equal(leasehold_testing_put_pod(stage.server, "a", KEY "=other", true), 0);
     pass(LONG_MS);
     EXPECT(is_labelled("a") && requests.removals == 1 && requests.warnings == 0);
 }
 
-static void a_deleted_pod_is_asked_for_once(void **state)
+static void a_deleted_pod_is_asked_for_once(void **)
 {
-    (void)state;
     lose_a(PLAIN);
     assert_int_equal(leasehold_testing_delete_pod(stage.server, "a"), 0);
     pass(LONG_MS);
     EXPECT(is_labelled("b") && requests.removals == 1 && requests.warnings == 0);
 }
 
-static void a_failed_removal_is_retried(void **state)
+static void a_failed_removal_is_retried(void **)
 {
     static const int statuses[] = { 0, 401, 409, 429, 500 };
-    (void)state;
     lose_a(PLAIN);
     requests.holds_removals = true;
     await_work(b);
@@ -267,9 +257,8 @@ static void a_failed_removal_is_retried(void **state)
     EXPECT(!is_labelled("a") && requests.warnings == 0);
 }
 
-static void a_denial_is_logged_once(void **state)
+static void a_denial_is_logged_once(void **)
 {
-    (void)state;
     lose_a(PLAIN);
     requests.holds_removals = true;
     requests.status = 422;
@@ -299,23 +288,20 @@ static void lose_in_a_row(int count)
     await_work(&stage.copies[count]);
 }
 
-static void several_lost_leaders(void **state)
+static void several_lost_leaders(void **)
 {
-    (void)state;
     lose_in_a_row(LOST_MAX);
     EXPECT(!is_labelled("p0") && !is_labelled("p1") && !is_labelled("p2") && !is_labelled("p3") && is_labelled("last"));
 }
 
-static void one_lost_leader_too_many(void **state)
+static void one_lost_leader_too_many(void **)
 {
-    (void)state;
     lose_in_a_row(LOST_MAX + 1);
     EXPECT(is_labelled("p0") && !is_labelled("p1") && !is_labelled("p4") && is_labelled("last"));
 }
 
-static void a_pod_that_was_cut_off_returns_without_the_label(void **state)
+static void a_pod_that_was_cut_off_returns_without_the_label(void **)
 {
-    (void)state;
     start(a, "a", PLAIN);
     start(b, "b", PLAIN);
     a->is_cut_from_server = true;
@@ -329,9 +315,8 @@ static void a_pod_that_was_cut_off_returns_without_the_label(void **state)
     EXPECT(!pod_has("a", "annotations", NOTICE_COST));
 }
 
-static void a_former_leader_retries_no_removal(void **state)
+static void a_former_leader_retries_no_removal(void **)
 {
-    (void)state;
     lose_a(PLAIN);
     requests.holds_removals = true;
     requests.status = 500;
@@ -345,9 +330,8 @@ static void a_former_leader_retries_no_removal(void **state)
     EXPECT(is_labelled("a") && requests.removals == removals);
 }
 
-static void a_late_removal_is_undone(void **state)
+static void a_late_removal_is_undone(void **)
 {
-    (void)state;
     lose_a(PLAIN);
     requests.holds_removals = true;
     await_work(b);
@@ -363,9 +347,8 @@ static void a_late_removal_is_undone(void **state)
 
 /* ---- several locks with one label ---- */
 
-static void a_lost_slot_loses_its_label(void **state)
+static void a_lost_slot_loses_its_label(void **)
 {
-    (void)state;
     start(a, "a", SLOTS);
     start(b, "b", SLOTS);
     await_work(b);
@@ -394,21 +377,18 @@ static void keeps_label_of_other_lock(const char *words)
     EXPECT(is_labelled("a") && is_labelled("b") && requests.removals == 0);
 }
 
-static void a_pod_in_another_slot_keeps_its_label(void **state)
+static void a_pod_in_another_slot_keeps_its_label(void **)
 {
-    (void)state;
     keeps_label_of_other_lock(SLOTS);
 }
 
-static void a_pod_in_another_group_keeps_its_label(void **state)
+static void a_pod_in_another_group_keeps_its_label(void **)
 {
-    (void)state;
     keeps_label_of_other_lock("--one-of x,y" LABEL);
 }
 
-static void a_pod_that_two_slots_name_loses_its_label(void **state)
+static void a_pod_that_two_slots_name_loses_its_label(void **)
 {
-    (void)state;
     move_a(SLOTS);
     start(b, "b", SLOTS);
     pass(LEASE_MS / 2);
@@ -419,9 +399,8 @@ static void a_pod_that_two_slots_name_loses_its_label(void **state)
     EXPECT(!is_labelled("a") && is_labelled("b"));
 }
 
-static void a_lock_that_cannot_be_read_may_be_the_pods(void **state)
+static void a_lock_that_cannot_be_read_may_be_the_pods(void **)
 {
-    (void)state;
     move_a("--one-of x,y" LABEL);
     b->forbidden_lock = copy_group(a) == 0 ? "x" : "y";
     start(b, "b", "--one-of x,y" LABEL);
@@ -429,9 +408,8 @@ static void a_lock_that_cannot_be_read_may_be_the_pods(void **state)
     EXPECT(is_labelled("a") && requests.removals == 0);
 }
 
-static void a_pod_in_a_group_that_the_new_leader_lacks_restores_its_label(void **state)
+static void a_pod_in_a_group_that_the_new_leader_lacks_restores_its_label(void **)
 {
-    (void)state;
     move_a("--one-of x,y" LABEL);
     start(b, "b", copy_group(a) == 0 ? "y" LABEL : "x" LABEL);
     await_work(b);
@@ -466,9 +444,8 @@ static void the_pause_ends_when_the_server_is_back(void **state)
     }
 }
 
-static void a_retry_for_one_slot_leaves_the_cost_of_another(void **state)
+static void a_retry_for_one_slot_leaves_the_cost_of_another(void **)
 {
-    (void)state;
     a->is_cut_from_server = true;
     start(a, "a", SLOTS);
     pass(LONG_MS);

@@ -16,9 +16,8 @@ static struct late_work work;
 static struct late_work_usage usage;
 static bool has_thread;
 
-static int forget(void **state)
+static int forget(void **)
 {
-    (void)state;
     settings = (struct election_settings){ .stop_timeout_ns = 4 * NS_PER_S, .kill_margin_ns = 500 * NS_PER_MS };
     work = (struct late_work){ .term = 0 };
     usage = (struct late_work_usage){ .delayed_ns = NS_PER_S, .cpu_ns = NS_PER_S };
@@ -53,24 +52,21 @@ static int64_t runs(int from_ms, int until_ms)
     return NEVER;
 }
 
-static void work_is_late_between_the_kill_time_and_the_expiry(void **state)
+static void work_is_late_between_the_kill_time_and_the_expiry(void **)
 {
-    (void)state;
     asks(STOP_MS, KILL_MS);
     assert_int_equal(runs(STOP_MS, END_MS), KILL_MS + 250);
 }
 
-static void work_that_is_not_asked_to_stop_is_never_checked(void **state)
+static void work_that_is_not_asked_to_stop_is_never_checked(void **)
 {
-    (void)state;
     update(0, (struct election_update){ .started_leading = true }, KILL_MS);
     update(3000, (struct election_update){ .extended = true }, 3000 + KILL_MS);
     assert_true(late_work_deadline(&work) == LEASEHOLD_NEVER);
 }
 
-static void work_that_has_ended_or_paused_is_not_late(void **state)
+static void work_that_has_ended_or_paused_is_not_late(void **)
 {
-    (void)state;
     const struct election_update ends[] = {
         { .stopped_leading = true }, { .paused = true }, { .resumed = true }, { .stop_work = true, .stopped_leading = true }
     };
@@ -82,9 +78,8 @@ static void work_that_has_ended_or_paused_is_not_late(void **state)
     }
 }
 
-static void each_renewal_of_a_handover_moves_the_limit(void **state)
+static void each_renewal_of_a_handover_moves_the_limit(void **)
 {
-    (void)state;
     asks(0, KILL_MS);
     for (int ms = 3000; ms <= 60000; ms += 3000) {
         assert_int_equal(runs(ms - 3000, ms), NEVER);
@@ -93,25 +88,22 @@ static void each_renewal_of_a_handover_moves_the_limit(void **state)
     assert_int_equal(runs(60000, END_MS), 60000 + KILL_MS + 250);
 }
 
-static void an_outage_adds_no_time_to_a_handover(void **state)
+static void an_outage_adds_no_time_to_a_handover(void **)
 {
-    (void)state;
     asks(0, KILL_MS);
     assert_int_equal(runs(0, STOP_MS), NEVER);
     asks(STOP_MS, KILL_MS);
     assert_int_equal(runs(STOP_MS, END_MS), KILL_MS + 250);
 }
 
-static void after_a_loss_the_work_has_its_time_to_stop(void **state)
+static void after_a_loss_the_work_has_its_time_to_stop(void **)
 {
-    (void)state;
     loses(1000);
     assert_int_equal(runs(1000, END_MS), 5250);
 }
 
-static void only_a_chosen_stop_timeout_lengthens_that_time(void **state)
+static void only_a_chosen_stop_timeout_lengthens_that_time(void **)
 {
-    (void)state;
     settings.stop_timeout_ns = 25 * NS_PER_S;
     loses(1000);
     assert_int_equal(runs(1000, END_MS), 5250);
@@ -121,36 +113,32 @@ static void only_a_chosen_stop_timeout_lengthens_that_time(void **state)
     assert_int_equal(runs(1000, END_MS), 26250);
 }
 
-static void a_loss_does_not_renew_that_time(void **state)
+static void a_loss_does_not_renew_that_time(void **)
 {
-    (void)state;
     asks(0, KILL_MS);
     assert_int_equal(runs(0, 6000), NEVER);
     loses(6000);
     assert_int_equal(runs(6000, END_MS), 6250);
 }
 
-static void after_a_breakpoint_the_work_has_its_time_to_stop(void **state)
+static void after_a_breakpoint_the_work_has_its_time_to_stop(void **)
 {
-    (void)state;
     asks(0, KILL_MS); /* a handover, which uses up the first time */
     assert_int_equal(runs(0, 6000), NEVER);
     asks(60000, KILL_MS);
     assert_int_equal(runs(60000, END_MS), 64250);
 }
 
-static void single_steps_of_a_debugger_use_up_no_time(void **state)
+static void single_steps_of_a_debugger_use_up_no_time(void **)
 {
-    (void)state;
     asks(20000, KILL_MS);
     for (int ms = 20000; ms < 100000; ms += 500)
         assert_int_equal(runs(ms, ms + 10), NEVER);
     assert_int_equal(runs(100000, END_MS), 104250);
 }
 
-static void a_delayed_check_counts_up_to_the_limit(void **state)
+static void a_delayed_check_counts_up_to_the_limit(void **)
 {
-    (void)state;
     const int frozen_ms = LATE_WORK_FROZEN_NS / NS_PER_MS;
     loses(0);
     assert_int_equal(runs(frozen_ms, END_MS), 4250);
@@ -182,18 +170,16 @@ static void the_time_under_a_cpu_limit_counts(void **state)
     }
 }
 
-static void a_freeze_of_a_busy_and_throttled_process_does_not_count(void **state)
+static void a_freeze_of_a_busy_and_throttled_process_does_not_count(void **)
 {
-    (void)state;
     loses(0);
     usage.delayed_ns += 500 * NS_PER_MS;
     usage.cpu_ns += 2 * NS_PER_S;
     assert_int_equal(runs(60000, END_MS), 60000 - 500 + 4250);
 }
 
-static void without_the_kernels_delay_a_busy_process_counts_as_a_slow_loop(void **state)
+static void without_the_kernels_delay_a_busy_process_counts_as_a_slow_loop(void **)
 {
-    (void)state;
     usage.delayed_ns = -1;
     loses(0);
     assert_in_range(runs_throttled(900), 4250, 5250);
@@ -207,9 +193,8 @@ static void without_the_kernels_delay_a_busy_process_counts_as_a_slow_loop(void 
     }
 }
 
-static void without_a_thread_a_long_turn_counts_up_to_the_limit(void **state)
+static void without_a_thread_a_long_turn_counts_up_to_the_limit(void **)
 {
-    (void)state;
     const int turn_ms = LATE_WORK_TURN_NS / NS_PER_MS, gaps_ms[] = { turn_ms, turn_ms + 1, 60000 };
     has_thread = false;
     for (size_t i = 0; i < sizeof gaps_ms / sizeof *gaps_ms; i++) {
@@ -219,9 +204,8 @@ static void without_a_thread_a_long_turn_counts_up_to_the_limit(void **state)
     }
 }
 
-static void each_term_has_its_own_time(void **state)
+static void each_term_has_its_own_time(void **)
 {
-    (void)state;
     asks(0, KILL_MS);
     assert_int_equal(runs(0, 6000), NEVER);
     update(6000, (struct election_update){ .stopped_leading = true }, KILL_MS);

@@ -20,9 +20,8 @@ static int freeze_ms;    /* the process is frozen for so long in the next poll()
 static bool has_signals; /* one arrives each millisecond */
 
 int virtual_clock(clockid_t clock, struct timespec *ret) __asm__("__wrap_clock_gettime");
-int virtual_clock(clockid_t clock, struct timespec *ret)
+int virtual_clock(clockid_t, struct timespec *ret)
 {
-    (void)clock;
     *ret = (struct timespec){ .tv_sec = now_ms / S, .tv_nsec = now_ms % S * 1000000 };
     return 0;
 }
@@ -51,7 +50,7 @@ struct burst {
 /* After each printed line, stderr is full for `full_ms`. The program works for `pause_ms` between two lines. */
 static struct burst log_lines(int count, int full_ms, int pause_ms)
 {
-    struct burst burst = { 0 };
+    struct burst burst = {};
     int real_stderr = dup(STDERR_FILENO), file = memfd_create("stderr", 0);
     dup2(file, STDERR_FILENO);
     room_at_ms = now_ms + full_ms;
@@ -74,40 +73,35 @@ static struct burst log_lines(int count, int full_ms, int pause_ms)
     return burst;
 }
 
-static int rest(void **state)
+static int rest(void **)
 {
-    (void)state;
     has_signals = false;
     log_lines(1, 0, HOUR_MS);
     return 0;
 }
 
-static void a_line_waits_for_its_limit_and_no_longer(void **state)
+static void a_line_waits_for_its_limit_and_no_longer(void **)
 {
-    (void)state;
     assert_int_equal(log_lines(1, LINE_MS, 0).printed, 1);
     assert_int_equal(log_lines(1, LINE_MS + 1, 0).printed, 0);
 }
 
-static void a_stalled_reader_costs_one_wait_even_with_signals(void **state)
+static void a_stalled_reader_costs_one_wait_even_with_signals(void **)
 {
-    (void)state;
     has_signals = true;
     assert_int_equal(log_lines(BURST, HOUR_MS, S).waited_ms, LINE_MS);
     assert_int_equal(log_lines(1, 0, 0).printed, 1);
     assert_int_equal(log_lines(1, SLOW_MS, 0).printed, 1);
 }
 
-static void a_burst_waits_for_a_second(void **state)
+static void a_burst_waits_for_a_second(void **)
 {
-    (void)state;
     assert_in_range(log_lines(BURST, SLOW_MS, 0).waited_ms, S, S + LINE_MS);
     assert_int_equal(log_lines(BURST, 0, 0).printed, BURST);
 }
 
-static void further_waits_take_a_tenth_of_the_time(void **state)
+static void further_waits_take_a_tenth_of_the_time(void **)
 {
-    (void)state;
     log_lines(BURST, SLOW_MS, 0);
     int64_t begin_ms = now_ms;
     int64_t waited_ms = log_lines(10000, SLOW_MS, 10).waited_ms;
@@ -115,9 +109,8 @@ static void further_waits_take_a_tenth_of_the_time(void **state)
     assert_in_range(waited_ms, tenth_ms - LINE_MS, tenth_ms + LINE_MS);
 }
 
-static void a_long_freeze_is_soon_forgotten(void **state)
+static void a_long_freeze_is_soon_forgotten(void **)
 {
-    (void)state;
     freeze_ms = HOUR_MS;
     log_lines(1, 0, 20 * S);
     assert_int_equal(log_lines(S / SLOW_MS, SLOW_MS, 0).printed, S / SLOW_MS);

@@ -29,7 +29,7 @@ static void install(struct pods *p, struct version *v)
     EXPECT(p, p->longest_idle_ms == 0);
 }
 
-static void heirs_take_over_after_an_edit(void **state)
+static void heirs_take_over_after_an_edit(void **)
 {
     static const char *const patches[] = {
         "{\"metadata\": {\"labels\": {\"a\": \"b\"}}}",
@@ -44,7 +44,6 @@ static void heirs_take_over_after_an_edit(void **state)
         "{\"spec\": {\"renewTime\": \"2001-01-01T00:00:00.000000Z\"}}",
     };
     const unsigned count = sizeof patches / sizeof *patches;
-    (void)state;
     for (unsigned seed = 0; seed < count * seed_count(); seed++) {
         struct pods p = { .seed = seed, .group_count = 1, .outlives = true };
         struct version v = { .revision = "old" };
@@ -59,9 +58,8 @@ static void heirs_take_over_after_an_edit(void **state)
     }
 }
 
-static void a_broken_revision_costs_a_short_lease(void **state)
+static void a_broken_revision_costs_a_short_lease(void **)
 {
-    (void)state;
     for (unsigned seed = 0; seed < (FLAWS - 1) * seed_count(); seed++) {
         struct pods p = { .seed = seed, .group_count = 1 + (int)(seed / (FLAWS - 1) % 2), .outlives = true };
         struct version old = { .revision = "old" }, fix = { .revision = "fix" };
@@ -83,11 +81,10 @@ static void a_broken_revision_costs_a_short_lease(void **state)
     }
 }
 
-static void heirs_withdraw_before_their_draining_leader_is_killed(void **state)
+static void heirs_withdraw_before_their_draining_leader_is_killed(void **)
 {
-    (void)state;
     struct pods p = { .group_count = 1, .outlives = true };
-    struct version old = { .stop_ms = 60 * S }, new = { 0 };
+    struct version old = { .stop_ms = 60 * S }, new = {};
     install(&p, &old);
     for (int i = 0; i < REPLICAS; i++)
         pods_delete(&p.all[i]);
@@ -102,9 +99,8 @@ static void heirs_withdraw_before_their_draining_leader_is_killed(void **state)
     pods_close(&p);
 }
 
-static void a_draining_leader_drops_dead_heirs(void **state)
+static void a_draining_leader_drops_dead_heirs(void **)
 {
-    (void)state;
     struct pods p = { .group_count = 1, .outlives = true };
     struct version v = { .stop_ms = 60 * S };
     install(&p, &v);
@@ -118,11 +114,10 @@ static void a_draining_leader_drops_dead_heirs(void **state)
     pods_close(&p);
 }
 
-static void messages_replace_the_note_in_an_outage(void **state)
+static void messages_replace_the_note_in_an_outage(void **)
 {
-    (void)state;
     struct pods p = { .group_count = 1, .outlives = true };
-    struct version old = { 0 }, new = { 0 };
+    struct version old = {}, new = {};
     install(&p, &old);
     pods_add(&p, &new, 1);
     pods_run(&p, 2500);
@@ -135,11 +130,10 @@ static void messages_replace_the_note_in_an_outage(void **state)
     pods_close(&p);
 }
 
-static void heirs_that_end_wait_for_a_server_that_restarts(void **state)
+static void heirs_that_end_wait_for_a_server_that_restarts(void **)
 {
-    (void)state;
     struct pods p = { .group_count = 1, .outlives = true };
-    struct version old = { 0 }, new = { 0 };
+    struct version old = {}, new = {};
     install(&p, &old);
     for (int i = 0; i < REPLICAS; i++)
         pods_delete(&p.all[i]);
@@ -152,11 +146,10 @@ static void heirs_that_end_wait_for_a_server_that_restarts(void **state)
     pods_close(&p);
 }
 
-static void a_leader_withdraws_if_its_release_fails(void **state)
+static void a_leader_withdraws_if_its_release_fails(void **)
 {
-    (void)state;
     struct pods p = { .group_count = 1, .outlives = true };
-    struct version old = { 0 }, new = { 0 };
+    struct version old = {}, new = {};
     install(&p, &old);
     struct pod *leader = pods_leader(&p);
     for (int i = 0; i < REPLICAS; i++)
@@ -174,11 +167,10 @@ static void a_leader_withdraws_if_its_release_fails(void **state)
     pods_close(&p);
 }
 
-static void heirs_that_hold_back_withdraw_and_can_be_named_again(void **state)
+static void heirs_that_hold_back_withdraw_and_can_be_named_again(void **)
 {
-    (void)state;
     struct pods p = { .group_count = 1, .outlives = true };
-    struct version old = { 0 }, new = { 0 };
+    struct version old = {}, new = {};
     install(&p, &old);
     struct pod *leader = pods_leader(&p);
     pods_lose(&p, leader);
@@ -197,11 +189,10 @@ static void heirs_that_hold_back_withdraw_and_can_be_named_again(void **state)
 }
 
 /* The spare Pod is the heir of both groups. It takes the one that is released, and must not keep new Pods from the other. */
-static void an_heir_that_is_busy_with_another_group_withdraws(void **state)
+static void an_heir_that_is_busy_with_another_group_withdraws(void **)
 {
-    (void)state;
     struct pods p = { .group_count = 2, .outlives = true };
-    struct version old = { 0 }, new = { 0 };
+    struct version old = {}, new = {};
     install(&p, &old);
     pods_lose(&p, pods_leader(&p));
     pods_run(&p, 3 * S);

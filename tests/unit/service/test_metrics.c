@@ -27,9 +27,8 @@ static void has(const char *text, const char *line)
         fail_msg("there is no line '%s' in:\n%s", line, text);
 }
 
-static void samples_of_a_family_stand_together(void **state)
+static void samples_of_a_family_stand_together(void **)
 {
-    (void)state;
     struct metrics_row rows[2] = { { .group = "a", .leading = true, .knows_leader = true }, { .group = "b", .knows_leader = true } };
     rows[0].figures.leader_changes = 7;
     rows[1].started_s = 1795434443;
@@ -42,9 +41,8 @@ static void samples_of_a_family_stand_together(void **state)
     free(text);
 }
 
-static void heirs_only_with_the_option(void **state)
+static void heirs_only_with_the_option(void **)
 {
-    (void)state;
     struct metrics_row rows[2] = { { .group = "a" }, { .group = "b" } };
     char *text = written(rows, 2);
     assert_null(strstr(text, "heirs"));
@@ -62,9 +60,8 @@ static void heirs_only_with_the_option(void **state)
     free(text);
 }
 
-static void histogram_is_cumulative(void **state)
+static void histogram_is_cumulative(void **)
 {
-    (void)state;
     struct metrics_row row = { .group = "g" };
     row.figures.latency[1] = 2;
     row.figures.latency[3] = 1;
@@ -86,9 +83,8 @@ static void histogram_is_cumulative(void **state)
     free(text);
 }
 
-static void slack_is_not_told_before_the_first_renewal(void **state)
+static void slack_is_not_told_before_the_first_renewal(void **)
 {
-    (void)state;
     struct metrics_row row = { .group = "g", .figures = { .least_slack_ns = UINT64_MAX } };
     char *text = written(&row, 1);
     assert_null(strstr(text, "slack_seconds{"));
@@ -96,9 +92,8 @@ static void slack_is_not_told_before_the_first_renewal(void **state)
     free(text);
 }
 
-static void labels_are_escaped(void **state)
+static void labels_are_escaped(void **)
 {
-    (void)state;
     struct metrics_row row = { .group = "a\"b\\c\nd" };
     char *text = written(&row, 1);
     has(text, "leader_election_master_status{name=\"a\\\"b\\\\c\\nd\"} 0\n");

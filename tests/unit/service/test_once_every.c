@@ -65,9 +65,8 @@ static void end(void)
     script_close(w);
 }
 
-static void test_starts_of_one_tick_are_less_than_half_the_interval_apart(void **state)
+static void test_starts_of_one_tick_are_less_than_half_the_interval_apart(void **)
 {
-    (void)state;
     static const struct {
         int64_t last_us; /* relative to our start */
         enum once_every_end end;
@@ -95,9 +94,8 @@ static void test_starts_of_one_tick_are_less_than_half_the_interval_apart(void *
 }
 
 /* Another candidate was faster. The conflict shows its record, and our write never gets a second chance. */
-static void test_a_lost_race_ends_the_tick(void **state)
+static void test_a_lost_race_ends_the_tick(void **)
 {
-    (void)state;
     begin_with(false, lock(10, START_US - HOUR_US, false));
     struct call *put = script_take(w, "PUT", "/leases/g");
     script_answer(w, put, 409, script_status(409, "Conflict", "the object has been modified"));
@@ -109,9 +107,8 @@ static void test_a_lost_race_ends_the_tick(void **state)
 }
 
 /* Our write was applied, but its answer was lost: the note in the lock is our own. */
-static void test_our_own_note_is_no_other_run(void **state)
+static void test_our_own_note_is_no_other_run(void **)
 {
-    (void)state;
     begin_with(false, lock(10, START_US - HOUR_US, false));
     struct call *put = script_take(w, "PUT", "/leases/g");
     const char *stored = script_stored(put, 11);
@@ -125,9 +122,8 @@ static void test_our_own_note_is_no_other_run(void **state)
 }
 
 /* Another candidate has led and run the job while our work was stopping. Then nothing new arrives, and the lock is free. */
-static void test_a_run_while_we_were_stopping_counts(void **state)
+static void test_a_run_while_we_were_stopping_counts(void **)
 {
-    (void)state;
     struct call *get = begin(false, "yes");
     struct call *watch = script_take_watch(w, "watch=");
     script_stream_open(w, watch);
@@ -154,9 +150,8 @@ static void test_a_run_while_we_were_stopping_counts(void **state)
 }
 
 /* The holder of this tick may be dead. Only with --rerun the candidate would replace it. */
-static void test_the_holder_may_be_dead(void **state)
+static void test_the_holder_may_be_dead(void **)
 {
-    (void)state;
     for (int reruns = 0; reruns < 2; reruns++) {
         begin_with(reruns, lock(10, START_US, true));
         assert_int_equal(tick.end, ONCE_EVERY_OPEN);
@@ -176,9 +171,8 @@ static struct call *waiting_write(void)
 }
 
 /* The server is away for longer than the lease. Other candidates give the holder only a short head start when it is back. */
-static void test_a_success_is_recorded_right_after_an_outage(void **state)
+static void test_a_success_is_recorded_right_after_an_outage(void **)
 {
-    (void)state;
     begin_with(true, lock(10, START_US - HOUR_US, false));
     struct call *put = script_take(w, "PUT", "/leases/g");
     script_answer(w, put, 200, script_stored(put, 11));
@@ -198,11 +192,10 @@ static void test_a_success_is_recorded_right_after_an_outage(void **state)
     end();
 }
 
-static void test_which_writes_have_our_note(void **state)
+static void test_which_writes_have_our_note(void **)
 {
-    (void)state;
-    const struct record none = { 0 };
-    const struct once_every_note deleted = { 0 },
+    const struct record none = {};
+    const struct once_every_note deleted = {},
                                  other = { .scheduled = { .start_us = START_US - 5, .nonce = 1, .result = ONCE_EVERY_INTERRUPTED } };
     struct once_every t = { .own = { .start_us = START_US, .nonce = 2, .result = ONCE_EVERY_RUNNING },
                             .interval_us = HOUR_US,
@@ -215,9 +208,8 @@ static void test_which_writes_have_our_note(void **state)
 }
 
 /* A stored note can lack the result. Then only the release shows that the job has ended. */
-static void test_a_run_without_a_result_is_repeated_only_if_it_was_not_released(void **state)
+static void test_a_run_without_a_result_is_repeated_only_if_it_was_not_released(void **)
 {
-    (void)state;
     const struct once_every_note stored = { .scheduled = { .start_us = START_US - 5, .nonce = 1, .result = ONCE_EVERY_UNKNOWN } };
     const struct record held = { .kind = RECORD_HELD, .renew_us = 1, .mark.nonce = 1 }, released = { .kind = RECORD_EMPTIED };
     struct once_every t = { .own = { .start_us = START_US, .nonce = 2, .result = ONCE_EVERY_RUNNING },
@@ -285,9 +277,8 @@ static int seconds_to_wait(void)
     return (int)((election_expires_at(&g->election).boot_ns - w->now.boot_ns) / NS_PER_S);
 }
 
-static void test_the_next_start_waits_for_at_most_half_the_interval(void **state)
+static void test_the_next_start_waits_for_at_most_half_the_interval(void **)
 {
-    (void)state;
     static const struct {
         int interval_s, lease_s;
     } cases[] = { { 2, 15 }, { 69, 15 }, { 70, 35 }, { 301, 150 }, { 2 * UNLIMITED_S - 1, UNLIMITED_S - 1 }, { 86400, UNLIMITED_S } };
@@ -306,9 +297,8 @@ static void test_the_next_start_waits_for_at_most_half_the_interval(void **state
     }
 }
 
-static void test_the_job_is_dead_before_its_shorter_lease_expires(void **state)
+static void test_the_job_is_dead_before_its_shorter_lease_expires(void **)
 {
-    (void)state;
     lead(120);
     const struct election *e = &g->election;
     int64_t expires_ns = election_renewed_at(e).boot_ns + 60 * NS_PER_S;
@@ -323,9 +313,8 @@ static void test_the_job_is_dead_before_its_shorter_lease_expires(void **state)
 }
 
 /* Its leader has another interval. */
-static void test_a_longer_lease_is_waited_for(void **state)
+static void test_a_longer_lease_is_waited_for(void **)
 {
-    (void)state;
     const char *left = lead(86400);
     end();
     for (int interval_s = 10; interval_s <= 1000; interval_s *= 10) {
@@ -336,9 +325,8 @@ static void test_a_longer_lease_is_waited_for(void **state)
 }
 
 /* The edit can hide the term of such a leader. */
-static void test_the_limit_shortens_no_wait_after_an_edit(void **state)
+static void test_the_limit_shortens_no_wait_after_an_edit(void **)
 {
-    (void)state;
     const char *left = lead(300);
     end();
     for (int interval_s = 10; interval_s <= 1000; interval_s *= 10) {

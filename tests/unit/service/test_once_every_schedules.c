@@ -294,9 +294,8 @@ static void judge(void)
     }
 }
 
-static void test_each_run_happens_once_or_is_reported(void **state)
+static void test_each_run_happens_once_or_is_reported(void **)
 {
-    (void)state;
     int ticks = 0;
     for (unsigned seed = 1; seed <= SEEDS; seed++) {
         plan(seed);

@@ -84,9 +84,8 @@ static void pass(int ms)
     }
 }
 
-static void log_line(void *user, int level, const char *line)
+static void log_line(void *, int level, const char *line)
 {
-    (void)user;
     if (level <= LEASEHOLD_LOG_WARNING)
         snprintf(logged + strlen(logged), sizeof logged - strlen(logged), "%s\n", line);
 }
@@ -100,9 +99,8 @@ static void begins(const char *file, int role)
     pass(1000);
 }
 
-static int prepares(void **state)
+static int prepares(void **)
 {
-    (void)state;
     static const char *const names[OBJECTS] = { "x", "x", "x-g", "g", "x-h" };
     for (int i = 0; i < OBJECTS; i++)
         objects[i] = (struct object){ .resource = i == 0 ? "configmaps" : "leases", .name = names[i] };
@@ -111,9 +109,8 @@ static int prepares(void **state)
     return 0;
 }
 
-static int ends(void **state)
+static int ends(void **)
 {
-    (void)state;
     leasehold_group_unref(g);
     script_close(w);
     return 0;
@@ -123,9 +120,8 @@ static int ends(void **state)
 #define does_not_lead() assert_false(leasehold_group_is_leading(g))
 #define says(part) assert_non_null(strstr(logged, part))
 
-static void each_group_has_a_lease_of_its_own(void **state)
+static void each_group_has_a_lease_of_its_own(void **)
 {
-    (void)state;
     put(lease_x, NO_LABEL); /* of another elector */
     begins(LEASES, LEASEHOLD_CANDIDATE);
     leasehold_group *h = script_group(w, "h", LEASEHOLD_CANDIDATE);
@@ -137,9 +133,8 @@ static void each_group_has_a_lease_of_its_own(void **state)
     leasehold_group_unref(h);
 }
 
-static void nothing_is_written_until_camels_lease_is_deleted(void **state)
+static void nothing_is_written_until_camels_lease_is_deleted(void **)
 {
-    (void)state;
     put(lease_xg, LABEL);
     begins(DEFAULTS, LEASEHOLD_CANDIDATE);
     pass(70000);
@@ -153,9 +148,8 @@ static void nothing_is_written_until_camels_lease_is_deleted(void **state)
     leads();
 }
 
-static void a_camel_that_comes_later_stops_the_work(void **state)
+static void a_camel_that_comes_later_stops_the_work(void **)
 {
-    (void)state;
     begins(DEFAULTS, LEASEHOLD_CANDIDATE);
     leads();
     put(lease_xg, LABEL);
@@ -167,9 +161,8 @@ static void a_camel_that_comes_later_stops_the_work(void **state)
 }
 
 /* Camel's lease does not grow with ours. */
-static void a_grown_lease_does_not_delay_that(void **state)
+static void a_grown_lease_does_not_delay_that(void **)
 {
-    (void)state;
     begins(DEFAULTS "\nleasehold.lock=lease\nleasehold.lock-name=g\nleasehold.stop-timeout=280s", LEASEHOLD_CANDIDATE);
     leads();
     put(lease_xg, LABEL);
@@ -177,9 +170,8 @@ static void a_grown_lease_does_not_delay_that(void **state)
     does_not_lead();
 }
 
-static void a_standby_does_not_take_over_beside_camel(void **state)
+static void a_standby_does_not_take_over_beside_camel(void **)
 {
-    (void)state;
     put(lease_g, MARK);
     begins(DEFAULTS "\nleasehold.lock=lease\nleasehold.lock-name=g", LEASEHOLD_CANDIDATE);
     for (size_t i = 0; i < w->count; i++)
@@ -191,9 +183,8 @@ static void a_standby_does_not_take_over_beside_camel(void **state)
     assert_int_equal(lease_g->writes, 0);
 }
 
-static void camel_is_recognised_without_its_label(void **state)
+static void camel_is_recognised_without_its_label(void **)
 {
-    (void)state;
     put(lease_xg, MARK);
     begins(LEASES, LEASEHOLD_CANDIDATE);
     put(lease_xg, NO_LABEL);
@@ -202,9 +193,8 @@ static void camel_is_recognised_without_its_label(void **state)
     says("Apache Camel");
 }
 
-static void a_forbidden_lease_gets_one_warning(void **state)
+static void a_forbidden_lease_gets_one_warning(void **)
 {
-    (void)state;
     lease_xg->refusal = 403;
     begins(DEFAULTS, LEASEHOLD_CANDIDATE);
     leads();
@@ -215,9 +205,8 @@ static void a_forbidden_lease_gets_one_warning(void **state)
     assert_int_equal(lease_xg->reads, 3);
 }
 
-static void a_used_former_lock_refuses_the_group(void **state)
+static void a_used_former_lock_refuses_the_group(void **)
 {
-    (void)state;
     put(lease_g, MARK);
     begins(PROFILE, LEASEHOLD_CANDIDATE);
     says("set lock=lease, namespace=default and lock-name=g to stay there");
@@ -229,9 +218,8 @@ static void a_used_former_lock_refuses_the_group(void **state)
     leads();
 }
 
-static void an_observer_reads_the_former_lock_once_and_warns(void **state)
+static void an_observer_reads_the_former_lock_once_and_warns(void **)
 {
-    (void)state;
     put(lease_g, MARK);
     begins(PROFILE, LEASEHOLD_OBSERVER);
     says("lock-name=g to stay there");
@@ -240,9 +228,8 @@ static void an_observer_reads_the_former_lock_once_and_warns(void **state)
     assert_int_equal(lease_xg->reads, 0);
 }
 
-static void no_lock_is_chosen_while_the_former_one_is_unknown(void **state)
+static void no_lock_is_chosen_while_the_former_one_is_unknown(void **)
 {
-    (void)state;
     put(lease_x, MARK);
     lease_x->refusal = 503;
     begins(LEASES, LEASEHOLD_CANDIDATE);
@@ -255,18 +242,16 @@ static void no_lock_is_chosen_while_the_former_one_is_unknown(void **state)
     assert_int_equal(lease_xg->writes, 0);
 }
 
-static void a_role_for_only_the_named_lock_is_enough(void **state)
+static void a_role_for_only_the_named_lock_is_enough(void **)
 {
-    (void)state;
     lease_x->refusal = 403;
     begins(LEASES, LEASEHOLD_CANDIDATE);
     leads();
     assert_string_equal(logged, "");
 }
 
-static void an_earlier_release_that_comes_later_stops_the_work(void **state)
+static void an_earlier_release_that_comes_later_stops_the_work(void **)
 {
-    (void)state;
     begins(LEASES, LEASEHOLD_CANDIDATE);
     leads();
     put(lease_x, MARK);
@@ -292,9 +277,8 @@ static void the_lock_of_another_profile_is_no_former_one(void **state)
     leads();
 }
 
-static void calls_before_the_choice_are_not_lost(void **state)
+static void calls_before_the_choice_are_not_lost(void **)
 {
-    (void)state;
     lease_x->refusal = 503;
     begins(LEASES, LEASEHOLD_CANDIDATE);
     leasehold_group *h = script_group(w, "h", LEASEHOLD_CANDIDATE);

@@ -95,7 +95,7 @@ static void await_work(const struct copy *copy, int limit_ms)
 
 static void open_stage(void)
 {
-    stage = (struct stage){ 0 };
+    stage = (struct stage){};
     stage_open(&stage);
 }
 
@@ -145,9 +145,8 @@ static bool is_labelled(const char *pod)
 
 /* ---- stories ---- */
 
-static void the_spare_takes_the_slot_of_a_dead_pod_that_stays_listed(void **state)
+static void the_spare_takes_the_slot_of_a_dead_pod_that_stays_listed(void **)
 {
-    (void)state;
     for (struct copy *dead = a; dead <= b; dead++) {
         fill_slots("g --slots 2 --selector app=x --lock configmap");
         copy_kill(dead);
@@ -169,22 +168,19 @@ static void lose_a_labelled_pod(const char *words)
     }
 }
 
-static void a_lost_pod_loses_its_label_with_two_leases(void **state)
+static void a_lost_pod_loses_its_label_with_two_leases(void **)
 {
-    (void)state;
     lose_a_labelled_pod("g --slots 2 --label-pod " KEY "=leader");
 }
 
-static void a_lost_pod_loses_its_label_with_a_configmap(void **state)
+static void a_lost_pod_loses_its_label_with_a_configmap(void **)
 {
-    (void)state;
     lose_a_labelled_pod("g --slots 2 --lock configmap --label-pod " KEY "=leader");
 }
 
 /* Each renewal of the neighbour shows the record of the dead leader once more. */
-static void a_revision_that_goes_last_leads_in_a_shared_configmap(void **state)
+static void a_revision_that_goes_last_leads_in_a_shared_configmap(void **)
 {
-    (void)state;
     open_stage();
     start(neighbour, "neighbour", "other --lock configmap");
     start_refused_standby("g --lock configmap --revision old");
@@ -202,10 +198,9 @@ static void a_revision_that_goes_last_leads_in_a_shared_configmap(void **state)
     stage_close(&stage);
 }
 
-static void a_standby_that_has_recovered_sends_no_requests_for_its_locks(void **state)
+static void a_standby_that_has_recovered_sends_no_requests_for_its_locks(void **)
 {
     static const char *const lines[] = { "g --slots 2", "g --slots 2 --selector app=x --lock configmap" };
-    (void)state;
     for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
         fill_slots(lines[i]);
         requests.sent = 0;

@@ -25,10 +25,9 @@ static void reads_while_probed(struct relief *r, int seconds, enum pod_state pod
     reads(r, seconds, pod);
 }
 
-static void a_mark_despite_probes_counts_from_two_minutes_on(void **state)
+static void a_mark_despite_probes_counts_from_two_minutes_on(void **)
 {
-    (void)state;
-    struct relief r = { 0 };
+    struct relief r = {};
     reads_while_probed(&r, 0, POD_MARKED);
     reads_while_probed(&r, 119, POD_MARKED);
     assert_false(relief_is_wanted(&r, at(125))); /* only a read shows that it has lasted */
@@ -36,10 +35,9 @@ static void a_mark_despite_probes_counts_from_two_minutes_on(void **state)
     assert_true(relief_is_wanted(&r, at(120)));
 }
 
-static void a_deleted_pod_does_not_wait_and_its_handovers_count(void **state)
+static void a_deleted_pod_does_not_wait_and_its_handovers_count(void **)
 {
-    (void)state;
-    struct relief r = { 0 };
+    struct relief r = {};
     for (int i = 0; i < 2; i++) {
         reads_while_probed(&r, 10 * i, POD_MARKED_AND_DELETED);
         assert_true(relief_is_wanted(&r, at(10 * i)));
@@ -52,11 +50,10 @@ static void a_deleted_pod_does_not_wait_and_its_handovers_count(void **state)
 }
 
 /* After an outage of the API server, all nodes are marked anew. */
-static void a_mark_after_a_long_gap_must_last_again(void **state)
+static void a_mark_after_a_long_gap_must_last_again(void **)
 {
-    (void)state;
     for (int gap_s = 150; gap_s <= 151; gap_s++) {
-        struct relief r = { 0 };
+        struct relief r = {};
         reads_while_probed(&r, 0, POD_MARKED);
         reads_while_probed(&r, 60, POD_UNKNOWN);
         reads_while_probed(&r, gap_s, POD_MARKED);
@@ -64,10 +61,9 @@ static void a_mark_after_a_long_gap_must_last_again(void **state)
     }
 }
 
-static void only_handovers_for_relief_count_and_no_failed_read_hides_them(void **state)
+static void only_handovers_for_relief_count_and_no_failed_read_hides_them(void **)
 {
-    (void)state;
-    struct relief r = { 0 };
+    struct relief r = {};
     reads_while_probed(&r, 0, POD_MARKED);
     for (int i = 0; i < 3; i++)
         relief_see_handover(&r, at(1));
@@ -88,10 +84,9 @@ static void only_handovers_for_relief_count_and_no_failed_read_hides_them(void *
     assert_true(relief_is_wanted(&r, at(1140)));
 }
 
-static void only_the_first_failed_read_of_a_mark_is_repeated_soon(void **state)
+static void only_the_first_failed_read_of_a_mark_is_repeated_soon(void **)
 {
-    (void)state;
-    struct relief r = { 0 };
+    struct relief r = {};
     reads_while_probed(&r, 0, POD_READY);
     reads_while_probed(&r, 60, POD_UNKNOWN);
     assert_false(relief_begin_read(&r, true, false, at(65)));
@@ -103,10 +98,9 @@ static void only_the_first_failed_read_of_a_mark_is_repeated_soon(void **state)
     assert_false(relief_begin_read(&r, true, false, at(255)));
 }
 
-static void the_recovery_begins_with_the_probe_if_reads_have_failed(void **state)
+static void the_recovery_begins_with_the_probe_if_reads_have_failed(void **)
 {
-    (void)state;
-    struct relief r = { 0 };
+    struct relief r = {};
     relief_see_probe(&r, at(0));
     reads(&r, 50, POD_MARKED);
     reads(&r, 200, POD_UNKNOWN);
@@ -115,10 +109,9 @@ static void the_recovery_begins_with_the_probe_if_reads_have_failed(void **state
     assert_true(relief_is_fit(&r, at(231)));
 }
 
-static void a_standby_must_have_been_ready_since_the_note(void **state)
+static void a_standby_must_have_been_ready_since_the_note(void **)
 {
-    (void)state;
-    struct relief r = { 0 };
+    struct relief r = {};
     reads_while_probed(&r, 0, POD_READY);
     relief_see_probe(&r, at(30));
     assert_true(relief_is_due(&r, at(0), at(30)));

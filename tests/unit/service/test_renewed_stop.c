@@ -27,23 +27,20 @@ static void lead_with(const char *const options[])
     script_lead(w);
 }
 
-static int lead(void **state)
+static int lead(void **)
 {
-    (void)state;
     lead_with((const char *[]){ "lease-duration", "15s", "stop-timeout", "4s", "extended-events", "yes", NULL });
     return 0;
 }
 
-static int lead_by_default(void **state)
+static int lead_by_default(void **)
 {
-    (void)state;
     lead_with((const char *[]){ NULL });
     return 0;
 }
 
-static int leave(void **state)
+static int leave(void **)
 {
-    (void)state;
     leasehold_group_unref(g);
     script_close(w);
     return 0;
@@ -58,9 +55,8 @@ static void pass(int ms)
 
 /* ---- the kill timer ---- */
 
-static void the_kill_timer_follows_the_renewals_of_a_stop(void **state)
+static void the_kill_timer_follows_the_renewals_of_a_stop(void **)
 {
-    (void)state;
     int64_t kill_ns = election_settings_kill_ns(election_settings(&g->election));
     script_end_term(w, g);
 
@@ -77,9 +73,8 @@ static void the_kill_timer_follows_the_renewals_of_a_stop(void **state)
 }
 
 /* The service handles the answer first, and the call afterwards. */
-static void a_renewal_does_not_arm_the_timer_of_paused_work(void **state)
+static void a_renewal_does_not_arm_the_timer_of_paused_work(void **)
 {
-    (void)state;
     struct call *renewal = script_end_term(w, g);
     assert_int_equal(leasehold_group_work_paused(g, 1), 0);
     script_answer(w, renewal, 200, script_stored(renewal, 11));
@@ -89,9 +84,8 @@ static void a_renewal_does_not_arm_the_timer_of_paused_work(void **state)
 }
 
 /* ../cli/test_lease_set.c has the consequence for `leasehold run`. */
-static void a_late_answer_ends_the_term_and_renews_its_stop(void **state)
+static void a_late_answer_ends_the_term_and_renews_its_stop(void **)
 {
-    (void)state;
     script_advance(w, 3500);
     struct call *renewal = script_take(w, "PUT", "/leases/g");
     pass((int)(election_settings_term_ns(election_settings(&g->election)) / NS_PER_MS) - 3400);
@@ -137,9 +131,8 @@ static struct outcome never_stop(int turn_ms, bool is_up)
     return outcome;
 }
 
-static void the_process_exits_after_the_last_renewal_of_its_stop(void **state)
+static void the_process_exits_after_the_last_renewal_of_its_stop(void **)
 {
-    (void)state;
     script_end_term(w, g);
     struct outcome outcome = never_stop(STEP_MS, true);
 
@@ -148,9 +141,8 @@ static void the_process_exits_after_the_last_renewal_of_its_stop(void **state)
     assert_in_range(outcome.unrenewed_ms, LEASE_MS - S, LEASE_MS - 1);
 }
 
-static void a_slow_loop_exits(void **state)
+static void a_slow_loop_exits(void **)
 {
-    (void)state;
     const int turns_ms[] = { 350, 1000, 3000 };
     for (size_t i = 0; i < sizeof turns_ms / sizeof *turns_ms; i++) {
         struct outcome outcome = never_stop(turns_ms[i], false);
@@ -163,9 +155,8 @@ static void a_slow_loop_exits(void **state)
 
 enum { DEFAULT_LEASE_MS = 37 * S, TERM_MS = 10 * S, USUAL_STOP_MS = ELECTION_STOP_TIMEOUT_USUAL_S * S };
 
-static void in_an_outage_the_work_has_as_long_as_under_run(void **state)
+static void in_an_outage_the_work_has_as_long_as_under_run(void **)
 {
-    (void)state;
     for (int ms = 0; ms < TERM_MS; ms += STEP_MS) {
         assert_true(leasehold_group_is_leading(g));
         script_serve(w, false);
@@ -178,9 +169,8 @@ static void in_an_outage_the_work_has_as_long_as_under_run(void **state)
     assert_in_range(outcome.lived_ms, RENEWED_MS, DEFAULT_LEASE_MS - TERM_MS - 1);
 }
 
-static void after_a_freeze_the_work_has_only_the_usual_time(void **state)
+static void after_a_freeze_the_work_has_only_the_usual_time(void **)
 {
-    (void)state;
     pass(DEFAULT_LEASE_MS);
     struct outcome outcome = never_stop(STEP_MS, false);
     assert_true(outcome.has_exited);
@@ -200,9 +190,8 @@ static int recorded_lease_s(const char *name, const char *value, bool is_real, b
     return seconds;
 }
 
-static void only_a_real_library_has_the_longer_lease(void **state)
+static void only_a_real_library_has_the_longer_lease(void **)
 {
-    (void)state;
     assert_int_equal(recorded_lease_s(NULL, NULL, true, false), 37);
     assert_int_equal(recorded_lease_s(NULL, NULL, false, false), 15); /* the test double */
     assert_int_equal(recorded_lease_s(NULL, NULL, true, true), 15);   /* the sidecar */
@@ -211,9 +200,8 @@ static void only_a_real_library_has_the_longer_lease(void **state)
     assert_int_equal(recorded_lease_s("peer-lease", "15s", true, false), 15);
 }
 
-static void an_observer_does_not_warn_of_that_lease(void **state)
+static void an_observer_does_not_warn_of_that_lease(void **)
 {
-    (void)state;
     w = script_open(NULL, NULL);
     g = script_group(w, "g", LEASEHOLD_OBSERVER);
     script_answer(w, script_take(w, "GET", "/leases/g"), 200, script_lease("b", 10, DEFAULT_LEASE_MS / S));
@@ -223,9 +211,8 @@ static void an_observer_does_not_warn_of_that_lease(void **state)
 }
 
 /* Python and Go log only what arrives as an event. */
-static void a_library_reports_that_another_elector_shortens_that_time(void **state)
+static void a_library_reports_that_another_elector_shortens_that_time(void **)
 {
-    (void)state;
     w = script_open(NULL, NULL);
     w->s->host.kernel_time = true;
     g = script_group(w, "g", LEASEHOLD_CANDIDATE);

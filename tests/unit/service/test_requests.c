@@ -21,9 +21,8 @@ static const char *spec_string(const struct call *c, const char *key)
     return value;
 }
 
-static void acquiring_is_get_and_watch_then_post(void **state)
+static void acquiring_is_get_and_watch_then_post(void **)
 {
-    (void)state;
     struct script *w = script_open(NULL, NULL);
     leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     struct call *get = script_take(w, "GET", COLLECTION "/g");
@@ -55,9 +54,8 @@ static void acquiring_is_get_and_watch_then_post(void **state)
     script_close(w);
 }
 
-static void renewing_is_one_put_from_the_last_answer(void **state)
+static void renewing_is_one_put_from_the_last_answer(void **)
 {
-    (void)state;
     struct script *w = script_open("extended-events", "yes");
     leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     struct call *get = script_take(w, "GET", "/g");
@@ -90,9 +88,8 @@ static void renewing_is_one_put_from_the_last_answer(void **state)
     script_close(w);
 }
 
-static void a_conflict_with_our_record_intact_is_written_again_at_once(void **state)
+static void a_conflict_with_our_record_intact_is_written_again_at_once(void **)
 {
-    (void)state;
     struct script *w = script_open(NULL, NULL);
     leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     script_lead(w);
@@ -113,9 +110,8 @@ static void a_conflict_with_our_record_intact_is_written_again_at_once(void **st
     script_close(w);
 }
 
-static void another_holder_means_kill(void **state)
+static void another_holder_means_kill(void **)
 {
-    (void)state;
     struct script *w = script_open(NULL, NULL);
     leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     struct call *watch = script_lead(w);
@@ -136,9 +132,8 @@ static void another_holder_means_kill(void **state)
     script_close(w);
 }
 
-static void closing_renews_until_work_stopped_then_releases(void **state)
+static void closing_renews_until_work_stopped_then_releases(void **)
 {
-    (void)state;
     struct script *w = script_open("extended-events", "yes");
     leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     script_lead(w);
@@ -176,9 +171,8 @@ static void closing_renews_until_work_stopped_then_releases(void **state)
     script_close(w);
 }
 
-static void work_that_ends_by_itself_releases_and_stands_again(void **state)
+static void work_that_ends_by_itself_releases_and_stands_again(void **)
 {
-    (void)state;
     struct script *w = script_open(NULL, NULL);
     leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     script_lead(w);
@@ -202,9 +196,8 @@ static void work_that_ends_by_itself_releases_and_stands_again(void **state)
 }
 
 /* The call waits for its turn, and an answer that extends the term has come meanwhile. */
-static void work_that_ends_during_a_renewal_releases_too(void **state)
+static void work_that_ends_during_a_renewal_releases_too(void **)
 {
-    (void)state;
     struct script *w = script_open(NULL, NULL);
     leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     script_lead(w);
@@ -220,9 +213,8 @@ static void work_that_ends_during_a_renewal_releases_too(void **state)
     script_close(w);
 }
 
-static void without_confirmation_the_stop_of_work_is_its_end(void **state)
+static void without_confirmation_the_stop_of_work_is_its_end(void **)
 {
-    (void)state;
     struct script *w = script_open("confirm-stop", "no");
     leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     script_lead(w);
@@ -241,9 +233,8 @@ static void without_confirmation_the_stop_of_work_is_its_end(void **state)
     script_close(w);
 }
 
-static void a_reader_that_saw_the_end_makes_the_extension_fail(void **state)
+static void a_reader_that_saw_the_end_makes_the_extension_fail(void **)
 {
-    (void)state;
     struct script *w = script_open(NULL, NULL);
     leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     script_lead(w);
@@ -270,9 +261,8 @@ static void a_reader_that_saw_the_end_makes_the_extension_fail(void **state)
     script_close(w);
 }
 
-static void what_cannot_be_started_is_tried_again(void **state)
+static void what_cannot_be_started_is_tried_again(void **)
 {
-    (void)state;
     struct script *w = script_open(NULL, NULL);
     w->refuse_starts = 2; /* the read and the watch */
     leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
@@ -293,9 +283,8 @@ static void what_cannot_be_started_is_tried_again(void **state)
     script_close(w);
 }
 
-static void abandoning_cancels_everything(void **state)
+static void abandoning_cancels_everything(void **)
 {
-    (void)state;
     struct script *w = script_open(NULL, NULL);
     leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     leasehold_group_ref(g);
@@ -326,9 +315,8 @@ static struct call *read_after_timeout(struct script *w, struct call *get)
 
 /* A server whose answers take long must not end every request of a standby. A short read in between finds out whether only a connection
  * hangs. */
-static void a_standby_waits_longer_after_timeouts(void **state)
+static void a_standby_waits_longer_after_timeouts(void **)
 {
-    (void)state;
     static const int64_t limits_ms[] = { 2222, 4444, 2222, 8888, 2222, 11250 };
     struct script *w = script_open(NULL, NULL);
     leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
@@ -359,9 +347,8 @@ static int64_t limit_after_many_timeouts_ms(const char *const options[])
 }
 
 /* With heirs, a term can begin with a longer lease, so later answers are still useful. */
-static void a_short_lease_limits_the_wait_only_without_heirs(void **state)
+static void a_short_lease_limits_the_wait_only_without_heirs(void **)
 {
-    (void)state;
     static const char *const alone[] = { "lease-duration", "5s", NULL };
     static const char *const with_heirs[] = { "lease-duration", "5s", "outlive", "1m", "outlive-key-file", "/unused/here", NULL };
     assert_int_equal(limit_after_many_timeouts_ms(alone), 3750);
@@ -369,9 +356,8 @@ static void a_short_lease_limits_the_wait_only_without_heirs(void **state)
 }
 
 /* The timer is part of the group's memory, which a program can free while its service goes on. */
-static void a_closed_group_does_not_retry_its_label(void **state)
+static void a_closed_group_does_not_retry_its_label(void **)
 {
-    (void)state;
     struct script *w = script_open("label-pod", "role=leader");
     leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     script_fail(w, script_take(w, "PATCH", ""), TRANSPORT_NOT_SENT, "connection refused");

@@ -22,9 +22,8 @@ static leasehold_group *g;
 static struct call *watch;
 static int about_tokens, about_authors; /* lines of the log */
 
-static void count(void *user, int level, const char *line)
+static void count(void *, int level, const char *line)
 {
-    (void)user;
     about_tokens += level == LEASEHOLD_LOG_WARNING && strstr(line, "fencing tokens go backwards");
     about_authors += level == LEASEHOLD_LOG_ERROR && strstr(line, "does not say who wrote Lease g");
 }
@@ -51,9 +50,8 @@ static void begins(int role, const char *lease)
     script_answer(w, get, 200, lease);
 }
 
-static int ends(void **state)
+static int ends(void **)
 {
-    (void)state;
     leasehold_group_unref(g);
     script_close(w);
     return 0;
@@ -80,9 +78,8 @@ static struct call *renews(unsigned version)
     return writes(version);
 }
 
-static void a_higher_token_is_reported_once_and_kept_in_the_lock(void **state)
+static void a_higher_token_is_reported_once_and_kept_in_the_lock(void **)
 {
-    (void)state;
     begins(LEASEHOLD_CANDIDATE, free_lease(7, RELEASED(900)));
     script_event(w, LEASEHOLD_EVENT_LEADER_CHANGED);
     const char *text = leasehold_event_text(script_event(w, LEASEHOLD_EVENT_WARNING));
@@ -92,24 +89,21 @@ static void a_higher_token_is_reported_once_and_kept_in_the_lock(void **state)
     assert_int_equal(about_tokens, 1);
 }
 
-static void a_later_process_warns_too(void **state)
+static void a_later_process_warns_too(void **)
 {
-    (void)state;
     begins(LEASEHOLD_CANDIDATE, free_lease(9, RELEASED(8) "," KEPT(900)));
     assert_int_equal(about_tokens, 1);
 }
 
-static void a_cluster_that_has_caught_up_needs_no_warning(void **state)
+static void a_cluster_that_has_caught_up_needs_no_warning(void **)
 {
-    (void)state;
     begins(LEASEHOLD_CANDIDATE, free_lease(900, RELEASED(8) "," KEPT(900)));
     writes(901);
     assert_int_equal(about_tokens, 0);
 }
 
-static void an_annotation_that_was_removed_stays_away(void **state)
+static void an_annotation_that_was_removed_stays_away(void **)
 {
-    (void)state;
     begins(LEASEHOLD_CANDIDATE, free_lease(7, RELEASED(900)));
     struct call *put = writes(8);
     *strstr(put->body, "highest-token") = 'x';
@@ -117,9 +111,8 @@ static void an_annotation_that_was_removed_stays_away(void **state)
     assert_null(strstr(renews(10)->body, "highest-token"));
 }
 
-static void an_old_event_of_the_watch_is_no_restore(void **state)
+static void an_old_event_of_the_watch_is_no_restore(void **)
 {
-    (void)state;
     begins(LEASEHOLD_CANDIDATE, free_lease(7, RELEASED(5)));
     writes(8);
     watch_shows(free_lease(4, RELEASED(3) "," KEPT(900)));
@@ -138,35 +131,31 @@ static void etcd_is_restored(void)
 }
 
 /* The mark goes back together with the version, so only a process that has seen the later token can know. */
-static void a_restored_etcd_is_noticed_from_memory(void **state)
+static void a_restored_etcd_is_noticed_from_memory(void **)
 {
-    (void)state;
     etcd_is_restored();
     watch_shows(free_lease(8, RELEASED(8)));
     watch_shows(free_lease(9, RELEASED(9)));
     assert_int_equal(about_tokens, 1);
 }
 
-static void a_restore_that_raises_the_revision_needs_no_warning(void **state)
+static void a_restore_that_raises_the_revision_needs_no_warning(void **)
 {
-    (void)state;
     etcd_is_restored();
     watch_shows(free_lease(1000000008, RELEASED(1000000008)));
     assert_int_equal(about_tokens, 0);
 }
 
-static void an_observer_only_logs(void **state)
+static void an_observer_only_logs(void **)
 {
-    (void)state;
     begins(LEASEHOLD_OBSERVER, free_lease(7, RELEASED(900)));
     script_event(w, LEASEHOLD_EVENT_LEADER_CHANGED);
     script_no_event(w);
     assert_int_equal(about_tokens, 1);
 }
 
-static void a_handover_request_of_the_old_cluster_ends_no_term(void **state)
+static void a_handover_request_of_the_old_cluster_ends_no_term(void **)
 {
-    (void)state;
     begins(LEASEHOLD_CANDIDATE,
            free_lease(7, RELEASED(900) ",\"leasehold.dev/handover\":\"{\\\"token\\\":\\\"900\\\",\\\"exact\\\":false}\""));
     writes(8);
@@ -174,9 +163,8 @@ static void a_handover_request_of_the_old_cluster_ends_no_term(void **state)
     assert_true(leasehold_group_is_leading(g));
 }
 
-static void a_lease_that_gets_no_author_is_logged_once(void **state)
+static void a_lease_that_gets_no_author_is_logged_once(void **)
 {
-    (void)state;
     begins(LEASEHOLD_CANDIDATE, free_lease(7, ""));
     assert_int_equal(about_authors, 0);
     assert_non_null(strstr(writes(8)->body, "\"managedFields\":[{\"manager\":\"leasehold\""));

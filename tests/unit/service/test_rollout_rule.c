@@ -30,10 +30,9 @@ static struct revisions note_of_renewal(const struct rollout *r, int64_t now_ns)
     return note;
 }
 
-static void a_trial_waits_until_the_others_have_stayed_ready(void **state)
+static void a_trial_waits_until_the_others_have_stayed_ready(void **)
 {
     struct rollout r = candidate();
-    (void)state;
     assert_int_equal(rollout_obstacle(&r, &held, 6 * NS_PER_S - 1), ROLLOUT_POD_IS_UNFIT);
     assert_int_equal(rollout_obstacle(&r, &held, 6 * NS_PER_S), ROLLOUT_NO_OBSTACLE);
 
@@ -43,10 +42,9 @@ static void a_trial_waits_until_the_others_have_stayed_ready(void **state)
 }
 
 /* An old Pod then requests the lock. */
-static void a_trial_is_overdue_as_soon_as_another_container_fails(void **state)
+static void a_trial_is_overdue_as_soon_as_another_container_fails(void **)
 {
     const struct pod_others failures[] = { unready, restarted };
-    (void)state;
     for (size_t i = 0; i < sizeof failures / sizeof *failures; i++) {
         struct rollout r = candidate();
         rollout_begin_term(&r, 10 * NS_PER_S);
@@ -72,10 +70,9 @@ static struct rollout on_long_trial(struct pod_others others)
     return r;
 }
 
-static void a_hopeless_trial_is_overdue_after_a_renew_interval(void **state)
+static void a_hopeless_trial_is_overdue_after_a_renew_interval(void **)
 {
     struct rollout r = on_long_trial(ready);
-    (void)state;
     assert_false(note_of_renewal(&r, 402 * NS_PER_S - 1).is_overdue);
     assert_true(note_of_renewal(&r, 402 * NS_PER_S).is_overdue);
 
@@ -83,20 +80,18 @@ static void a_hopeless_trial_is_overdue_after_a_renew_interval(void **state)
     assert_false(note_of_renewal(&r, 101 * NS_PER_S).is_overdue);
 }
 
-static void the_first_renewal_after_the_deadline_can_bring_the_proof(void **state)
+static void the_first_renewal_after_the_deadline_can_bring_the_proof(void **)
 {
     struct rollout r = on_long_trial(ready);
-    (void)state;
     rollout_see_worker(&r, passing, 402 * NS_PER_S - 1);
     assert_false(note_of_renewal(&r, 460 * NS_PER_S - 1).is_overdue);
     assert_true(note_of_renewal(&r, 460 * NS_PER_S).is_overdue);
     assert_int_equal(note_of_renewal(&r, 462 * NS_PER_S - 1).proven.count, 1);
 }
 
-static void a_late_failure_between_two_renewals_leaves_no_hope(void **state)
+static void a_late_failure_between_two_renewals_leaves_no_hope(void **)
 {
     struct rollout r = on_long_trial(ready);
-    (void)state;
     rollout_see_worker(&r, passing, 390 * NS_PER_S);
     assert_false(note_of_renewal(&r, 410 * NS_PER_S).is_overdue);
     rollout_see_worker(&r, (struct rollout_worker){ .runs = true }, 410 * NS_PER_S);
@@ -105,19 +100,17 @@ static void a_late_failure_between_two_renewals_leaves_no_hope(void **state)
 }
 
 /* Its Pod has found the lock free. */
-static void another_container_that_stays_unready_leaves_no_hope(void **state)
+static void another_container_that_stays_unready_leaves_no_hope(void **)
 {
     struct rollout r = on_long_trial(unready);
-    (void)state;
     rollout_see_worker(&r, passing, 101 * NS_PER_S);
     assert_false(note_of_renewal(&r, 402 * NS_PER_S - 1).is_overdue);
     assert_true(note_of_renewal(&r, 402 * NS_PER_S).is_overdue);
 }
 
-static void a_candidate_whose_check_fails_requests_no_trial(void **state)
+static void a_candidate_whose_check_fails_requests_no_trial(void **)
 {
     struct rollout r = candidate();
-    (void)state;
     rollout_see_worker(&r, (struct rollout_worker){ .is_held_back = true }, NS_PER_S);
     assert_int_equal(rollout_obstacle(&r, &held, 6 * NS_PER_S), ROLLOUT_IS_HELD_BACK);
 }

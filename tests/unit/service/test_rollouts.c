@@ -258,11 +258,10 @@ static void a_quick_stop_leaves_the_deadlines_of_the_next_revision(struct pods *
     EXPECT(p, next.starts == 1 && pods_working(p, &next) == 1);
 }
 
-static void the_deadline_follows_the_start(void **state)
+static void the_deadline_follows_the_start(void **)
 {
     struct rollout r = { .settings = {
                              .startup_ns = 300 * NS_PER_S, .after_startup_ns = 30 * NS_PER_S, .healthy_after_ns = 5 * NS_PER_S } };
-    (void)state;
     rollout_begin_term(&r, 1000 * NS_PER_S);
     assert_int_equal(rollout_deadline_ns(&r), 305 * NS_PER_S);
     rollout_see_worker(&r, (struct rollout_worker){ .runs = true, .has_started = true }, 1002 * NS_PER_S);
@@ -274,10 +273,9 @@ static void the_deadline_follows_the_start(void **state)
     assert_int_equal(rollout_deadline_ns(&r), INT64_MAX);
 }
 
-static void a_proven_pod_is_ready_while_its_worker_starts(void **state)
+static void a_proven_pod_is_ready_while_its_worker_starts(void **)
 {
     struct rollout r = { .settings.startup_ns = 30 * NS_PER_S, .is_proven = true };
-    (void)state;
     assert_true(rollout_serves(&r, NS_PER_S));
     rollout_begin_term(&r, NS_PER_S);
     rollout_see_worker(&r, (struct rollout_worker){ .runs = true }, NS_PER_S);
@@ -291,13 +289,12 @@ static void a_proven_pod_is_ready_while_its_worker_starts(void **state)
 }
 
 /* A stored note can lack the times, and the release beside it can have a new acquireTime. */
-static void a_proof_without_a_time_does_not_count(void **state)
+static void a_proof_without_a_time_does_not_count(void **)
 {
     struct rollout r = { .settings = { .revision = "new", .created_us = 100000000 } };
     struct rollout_lock lock = { .was_tried = false };
     const struct record released = { .kind = RECORD_EMPTIED, .acquire_us = 200000000, .renew_us = 200000000 };
     const struct revisions note = { .revision = "old", .proven = { .items = { { .name = "old" }, { .name = "new" } }, .count = 2 } };
-    (void)state;
     rollout_see(&r, &lock, &released, &note, 1);
     assert_false(r.is_proven);
 }

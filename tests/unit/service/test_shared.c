@@ -109,9 +109,8 @@ static void leave(struct pair *p)
     free(p);
 }
 
-static void renewals_go_together(void **state)
+static void renewals_go_together(void **)
 {
-    (void)state;
     struct pair *p = both_lead();
     struct script *w = p->w;
     unsigned version = 12;
@@ -162,9 +161,8 @@ static void watch_shows(const struct pair *p, const char *object)
 
 /* The watch has shown that y was taken over: what x writes next, over the object that the watch has shown, must not take y back
  * (rule "compare and swap"). */
-static void a_neighbours_write_does_not_take_back_what_a_peer_won(void **state)
+static void a_neighbours_write_does_not_take_back_what_a_peer_won(void **)
 {
-    (void)state;
     struct pair *p = both_lead();
     struct script *w = p->w;
     script_advance(w, INTERVAL - 100);
@@ -184,9 +182,8 @@ static void a_neighbours_write_does_not_take_back_what_a_peer_won(void **state)
 }
 
 /* y's release waits for its turn while the watch shows that another has y: it was decided on a record that is not there any more. */
-static void a_release_that_waits_for_its_turn_does_not_empty_what_a_peer_won(void **state)
+static void a_release_that_waits_for_its_turn_does_not_empty_what_a_peer_won(void **)
 {
-    (void)state;
     struct pair *p = both_lead();
     struct script *w = p->w;
     assert_int_equal(leasehold_group_close(p->x), 0);
@@ -208,9 +205,8 @@ static void a_release_that_waits_for_its_turn_does_not_empty_what_a_peer_won(voi
 
 /* An etcd was restored from a backup, in which another holder has y. Only z has read the lock since. What x and y want to write was decided
  * on the object before. */
-static void into_a_restored_lock_a_group_writes_only_what_it_has_read(void **state)
+static void into_a_restored_lock_a_group_writes_only_what_it_has_read(void **)
 {
-    (void)state;
     struct pair *p = both_lead();
     struct script *w = p->w;
     script_advance(w, INTERVAL - 1);
@@ -228,9 +224,8 @@ static void into_a_restored_lock_a_group_writes_only_what_it_has_read(void **sta
 }
 
 /* A shared PUT that is made again after a 409 carries only who is still the holder in the object that was read. */
-static void after_a_conflict_only_who_still_holds_is_written(void **state)
+static void after_a_conflict_only_who_still_holds_is_written(void **)
 {
-    (void)state;
     struct pair *p = both_lead();
     struct script *w = p->w;
     script_advance(w, INTERVAL);
@@ -307,27 +302,24 @@ static unsigned camel_takes_y(struct pair *p, const char *events)
     return version - 15;
 }
 
-static void a_leader_whose_lock_released_camel_takes_stops(void **state)
+static void a_leader_whose_lock_released_camel_takes_stops(void **)
 {
-    (void)state;
     struct pair *p = both_lead();
     assert_true(camel_takes_y(p, "y:warning y:stop_work y:new_leader y:warning") > 20); /* x renews */
     assert_true(leasehold_group_is_leading(p->x));
     leave(p);
 }
 
-static void into_a_lock_that_released_camel_took_nothing_is_written(void **state)
+static void into_a_lock_that_released_camel_took_nothing_is_written(void **)
 {
-    (void)state;
     struct pair *p = both_lead();
     p->x = leasehold_group_unref(p->x);
     assert_int_equal(camel_takes_y(p, "y:warning y:stop_work y:new_leader y:warning"), 0);
     leave(p);
 }
 
-static void a_neighbours_renewal_in_another_process_costs_no_read(void **state)
+static void a_neighbours_renewal_in_another_process_costs_no_read(void **)
 {
-    (void)state;
     struct pair *p = both_lead();
     struct script *w = p->w;
     char event[20000];
@@ -348,9 +340,8 @@ static void a_neighbours_renewal_in_another_process_costs_no_read(void **state)
     leave(p);
 }
 
-static void the_first_creates_and_the_others_follow(void **state)
+static void the_first_creates_and_the_others_follow(void **)
 {
-    (void)state;
     struct script *w = script_open_with(settings);
     leasehold_group *x = script_group(w, "x", LEASEHOLD_CANDIDATE), *y = script_group(w, "y", LEASEHOLD_CANDIDATE);
     struct call *get = script_take(w, "GET", LOCK);
@@ -376,9 +367,8 @@ static void the_first_creates_and_the_others_follow(void **state)
 }
 
 /* The others' requests go on when a group leaves; what was its alone is given up. */
-static void who_leaves_ends_only_what_is_its_own(void **state)
+static void who_leaves_ends_only_what_is_its_own(void **)
 {
-    (void)state;
     struct pair *p = both_lead();
     struct script *w = p->w;
     script_advance(w, INTERVAL);
@@ -396,9 +386,8 @@ static void who_leaves_ends_only_what_is_its_own(void **state)
     leave(p);
 }
 
-static void a_release_goes_along_and_the_neighbour_leads_on(void **state)
+static void a_release_goes_along_and_the_neighbour_leads_on(void **)
 {
-    (void)state;
     struct pair *p = both_lead();
     struct script *w = p->w;
     script_advance(w, INTERVAL - 500);
@@ -420,9 +409,8 @@ static void a_release_goes_along_and_the_neighbour_leads_on(void **state)
     leave(p);
 }
 
-static void a_write_without_an_answer_is_unknown_to_all_in_it(void **state)
+static void a_write_without_an_answer_is_unknown_to_all_in_it(void **)
 {
-    (void)state;
     struct pair *p = both_lead();
     struct script *w = p->w;
     script_advance(w, INTERVAL);
@@ -443,9 +431,8 @@ static void a_write_without_an_answer_is_unknown_to_all_in_it(void **state)
 }
 
 /* It is told of the watch that stands already: else it would poll for ever. */
-static void a_group_that_joins_later_does_not_poll(void **state)
+static void a_group_that_joins_later_does_not_poll(void **)
 {
-    (void)state;
     struct pair *p = both_lead();
     struct script *w = p->w;
     leasehold_group *late = script_group(w, "z", LEASEHOLD_OBSERVER);
@@ -459,9 +446,8 @@ static void a_group_that_joins_later_does_not_poll(void **state)
 }
 
 /* y has little time, x has much; the write of x hangs. y must not wait for it longer than for one of its own. */
-static void who_has_little_time_does_not_wait_for_a_neighbours(void **state)
+static void who_has_little_time_does_not_wait_for_a_neighbours(void **)
 {
-    (void)state;
     struct script *w = script_open_with(settings);
     leasehold_group *x = NULL, *y = script_group(w, "y", LEASEHOLD_CANDIDATE);
     struct call *get = script_take(w, "GET", LOCK);
@@ -497,9 +483,8 @@ static const char *too_large(void)
 }
 
 /* A ConfigMap without room for z: a write of x and y is taken, one with z is not. */
-static void a_newcomer_costs_no_leader_its_term(void **state)
+static void a_newcomer_costs_no_leader_its_term(void **)
 {
-    (void)state;
     struct pair *p = both_lead();
     struct script *w = p->w;
     script_advance(w, INTERVAL - 500);
@@ -546,9 +531,8 @@ static unsigned holders(const char *body)
 }
 
 /* Forty groups come at once into an object that has room for 23: so many lead, after a few tries. */
-static void as_many_newcomers_lead_as_there_is_room_for(void **state)
+static void as_many_newcomers_lead_as_there_is_room_for(void **)
 {
-    (void)state;
     struct script *w = script_open_with(settings);
     leasehold_group *groups[NEWCOMERS];
     char name[16], *stored = strdup(configmap(9, "\"foreign\":\"kept\""));
@@ -585,9 +569,8 @@ static void as_many_newcomers_lead_as_there_is_room_for(void **state)
 }
 
 /* A policy that forbids one group: it is found, and the others lead on. */
-static void a_forbidden_group_stops_no_other(void **state)
+static void a_forbidden_group_stops_no_other(void **)
 {
-    (void)state;
     struct pair *p = both_lead();
     struct script *w = p->w;
     unsigned version = 20;
@@ -621,9 +604,8 @@ static const char *camels(unsigned version, const char *stamp)
 }
 
 /* A Camel renews for two minutes and dies. Its lease duration is known from --peer-lease, so that ours is the longer wait. */
-static void a_dead_camel_is_waited_for_as_its_lease_says(void **state)
+static void a_dead_camel_is_waited_for_as_its_lease_says(void **)
 {
-    (void)state;
     static const char *const beside[] = {
         "lock", "configmap", "lease-duration", "10s", "renew-deadline", "3s", "retry-period", "1s", "peer-lease", "6s", "stop-timeout",
         "1s",   NULL

@@ -88,9 +88,8 @@ static void on_log(const char *line)
     webhook.warnings += strstr(line, "admission webhooks for Pods") != NULL;
 }
 
-static int open_stage(void **state)
+static int open_stage(void **)
 {
-    (void)state;
     stage = (struct stage){ .on_log = on_log };
     webhook = (struct webhook){ .count = 0 };
     stage_open(&stage);
@@ -99,9 +98,8 @@ static int open_stage(void **state)
     return 0;
 }
 
-static int close_stage(void **state)
+static int close_stage(void **)
 {
-    (void)state;
     stage_close(&stage);
     return 0;
 }
@@ -185,9 +183,8 @@ static void resign(void)
 
 /* ---- time limits ---- */
 
-static void the_label_and_the_cost_arrive(void **state)
+static void the_label_and_the_cost_arrive(void **)
 {
-    (void)state;
     hand_over(WEBHOOK_MS, 0);
     pass(17 * S + AT_ONCE_MS);
     EXPECT(is_labelled() && webhook.warnings == 1);
@@ -199,17 +196,15 @@ static void the_label_and_the_cost_arrive(void **state)
     EXPECT(webhook.count == count && fake_keeper_works(&b->keeper));
 }
 
-static void the_slowest_webhook_lets_the_label_pass(void **state)
+static void the_slowest_webhook_lets_the_label_pass(void **)
 {
-    (void)state;
     hand_over(30 * S, 0);
     pass(60 * S);
     EXPECT(is_labelled());
 }
 
-static void a_restarted_standby_loses_its_label(void **state)
+static void a_restarted_standby_loses_its_label(void **)
 {
-    (void)state;
     assert_int_equal(leasehold_testing_put_pod(stage.server, "b", "role=leader", true), 0);
     start_a(PLAIN);
     delay_patches(WEBHOOK_MS);
@@ -218,9 +213,8 @@ static void a_restarted_standby_loses_its_label(void **state)
     expect_label_to_stay(false);
 }
 
-static void the_limit_grows_and_shrinks(void **state)
+static void the_limit_grows_and_shrinks(void **)
 {
-    (void)state;
     hand_over(NEVER_MS, 0);
     expect_limit(15 * S);
     expect_limit(35 * S);
@@ -233,9 +227,8 @@ static void the_limit_grows_and_shrinks(void **state)
     expect_limit(5 * S);
 }
 
-static void a_request_that_was_never_sent_earns_no_time(void **state)
+static void a_request_that_was_never_sent_earns_no_time(void **)
 {
-    (void)state;
     hand_over(NEVER_MS, 0);
     struct transport_call *call = expect_limit(15 * S)->call;
     pass(4 * S);
@@ -245,9 +238,8 @@ static void a_request_that_was_never_sent_earns_no_time(void **state)
     expect_limit(5 * S);
 }
 
-static void an_outage_earns_no_time(void **state)
+static void an_outage_earns_no_time(void **)
 {
-    (void)state;
     hand_over(0, 0);
     pass(LONG_MS);
     b->is_cut_from_server = true;
@@ -255,9 +247,8 @@ static void an_outage_earns_no_time(void **state)
         expect_limit(5 * S);
 }
 
-static void the_repair_of_a_lost_leader_earns_no_time(void **state)
+static void the_repair_of_a_lost_leader_earns_no_time(void **)
 {
-    (void)state;
     start_a(PLAIN);
     start_b(PLAIN);
     delay_patches(WEBHOOK_MS);
@@ -272,9 +263,8 @@ static void the_repair_of_a_lost_leader_earns_no_time(void **state)
     EXPECT(repairs > 2);
 }
 
-static void the_exit_waits_for_one_second(void **state)
+static void the_exit_waits_for_one_second(void **)
 {
-    (void)state;
     hand_over(WEBHOOK_MS, 0);
     pass(8 * S);
     copy_terminate(b);
@@ -283,9 +273,8 @@ static void the_exit_waits_for_one_second(void **state)
     expect_label_to_stay(false);
 }
 
-static void two_dead_connections_cost_more(void **state)
+static void two_dead_connections_cost_more(void **)
 {
-    (void)state;
     hand_over(0, 2);
     pass(22 * S - AT_ONCE_MS);
     EXPECT(!is_labelled());
@@ -295,18 +284,16 @@ static void two_dead_connections_cost_more(void **state)
 
 /* ---- the wanted label changes ---- */
 
-static void the_label_does_not_land_on_a_standby(void **state)
+static void the_label_does_not_land_on_a_standby(void **)
 {
-    (void)state;
     hand_over(WEBHOOK_MS, 0);
     pass(8 * S);
     resign();
     expect_label_to_stay(false);
 }
 
-static void a_new_leader_does_not_wait_for_its_slow_removal(void **state)
+static void a_new_leader_does_not_wait_for_its_slow_removal(void **)
 {
-    (void)state;
     start_a(PLAIN);
     delay_patches(WEBHOOK_MS);
     start_b(PLAIN);
@@ -315,9 +302,8 @@ static void a_new_leader_does_not_wait_for_its_slow_removal(void **state)
     expect_change_after(WEBHOOK_MS);
 }
 
-static void a_removal_does_not_wait_for_a_slow_cost(void **state)
+static void a_removal_does_not_wait_for_a_slow_cost(void **)
 {
-    (void)state;
     hand_over(WEBHOOK_MS, 0);
     pass(18 * S);
     EXPECT(is_labelled() && !b_has("annotations", NOTICE_COST));
@@ -325,9 +311,8 @@ static void a_removal_does_not_wait_for_a_slow_cost(void **state)
     expect_change_after(WEBHOOK_MS);
 }
 
-static void requests_within_the_usual_limit_keep_their_order(void **state)
+static void requests_within_the_usual_limit_keep_their_order(void **)
 {
-    (void)state;
     hand_over(4 * S, 0);
     pass(5 * S);
     int count = webhook.count;
@@ -339,9 +324,8 @@ static void requests_within_the_usual_limit_keep_their_order(void **state)
 }
 
 /* Both groups remove the label at the start. Then b leads x, and the webhook recovers while the removal of y still hangs. */
-static void a_slow_removal_of_another_group_leaves_the_label(void **state)
+static void a_slow_removal_of_another_group_leaves_the_label(void **)
 {
-    (void)state;
     start_a("x");
     copy_start(&stage, &stage.copies[2], "c", "y");
     pass(S);
@@ -356,18 +340,16 @@ static void a_slow_removal_of_another_group_leaves_the_label(void **state)
 
 /* ---- no warning ---- */
 
-static void one_dead_connection_gives_no_warning(void **state)
+static void one_dead_connection_gives_no_warning(void **)
 {
-    (void)state;
     hand_over(0, 1);
     pass(7 * S + AT_ONCE_MS);
     expect_label_to_stay(true);
     EXPECT(webhook.warnings == 0);
 }
 
-static void a_slow_cost_gives_no_warning(void **state)
+static void a_slow_cost_gives_no_warning(void **)
 {
-    (void)state;
     hand_over(4 * S, 0);
     webhook.cost_ms = WEBHOOK_MS;
     pass(LONG_MS);

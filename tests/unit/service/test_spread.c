@@ -38,7 +38,7 @@ static struct pod *add_on(uint64_t machine)
 static void begin(const uint64_t *machines, int pod_count)
 {
     p = (struct pods){ .group_count = 1, .outlives = true, .on_log = count };
-    v = (struct version){ 0 };
+    v = (struct version){};
     warnings = all_clears = 0;
     pods_open(&p);
     add_on(machines[0]);
@@ -52,7 +52,7 @@ static void begin(const uint64_t *machines, int pod_count)
 static bool is_reported(void)
 {
     const leasehold_group *g = pods_leader(&p)->works_for;
-    struct metrics_row row = { 0 };
+    struct metrics_row row = {};
     group_fill_metrics(g, &row);
 
     struct place place = server_place(g);
@@ -65,7 +65,7 @@ static bool is_reported(void)
     return row.is_on_one_machine;
 }
 
-static void a_report_means_that_the_loss_of_the_machine_costs_the_long_lease(void **state)
+static void a_report_means_that_the_loss_of_the_machine_costs_the_long_lease(void **)
 {
     static const struct {
         uint64_t machines[4];
@@ -75,7 +75,6 @@ static void a_report_means_that_the_loss_of_the_machine_costs_the_long_lease(voi
         { { 1 }, 1, false },       { { 1, 1 }, 2, true },     { { 1, 2 }, 2, false },       { { 1, 1, 1 }, 3, true },
         { { 1, 1, 2 }, 3, false }, { { 1, 2, 2 }, 3, false }, { { 1, 1, 1, 2 }, 4, false }, { { 1, 1, 1, 1 }, 4, true },
     };
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         begin(cases[i].machines, cases[i].pod_count);
         pods_run(&p, QUIET_MS);
@@ -92,9 +91,8 @@ static void a_report_means_that_the_loss_of_the_machine_costs_the_long_lease(voi
     }
 }
 
-static void a_drain_is_reported_until_an_heir_has_moved(void **state)
+static void a_drain_is_reported_until_an_heir_has_moved(void **)
 {
-    (void)state;
     begin((const uint64_t[]){ 1, 1, 2 }, 3);
     pods_delete(&p.all[2]);
     add_on(1);
@@ -111,9 +109,8 @@ static void a_drain_is_reported_until_an_heir_has_moved(void **state)
 }
 
 /* Each replacement on the other machine needs 40 s to start. */
-static void a_rollout_is_not_logged(void **state)
+static void a_rollout_is_not_logged(void **)
 {
-    (void)state;
     begin((const uint64_t[]){ 1, 1, 2 }, 3);
     struct pod *elsewhere = &p.all[2];
     for (int i = 0; i < 2; i++) {
@@ -126,9 +123,8 @@ static void a_rollout_is_not_logged(void **state)
     pods_close(&p);
 }
 
-static void a_machine_that_is_not_known_is_not_reported(void **state)
+static void a_machine_that_is_not_known_is_not_reported(void **)
 {
-    (void)state;
     for (uint64_t of_leader = 0; of_leader < 2; of_leader++) {
         begin((const uint64_t[]){ of_leader, 0, of_leader }, 3);
         EXPECT(&p, !is_reported());

@@ -21,9 +21,8 @@ static struct call *renewal(struct script *w)
     return script_take(w, "PUT", "/g");
 }
 
-static void renewals_are_counted_with_latency_and_slack(void **state)
+static void renewals_are_counted_with_latency_and_slack(void **)
 {
-    (void)state;
     struct script *w = script_open_with((const char *const[]){ "statistics", "yes", "renew-interval", "7s", NULL });
     leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     script_lead(w);
@@ -47,9 +46,8 @@ static void renewals_are_counted_with_latency_and_slack(void **state)
     script_close(w);
 }
 
-static void conflicts_failed_reads_and_losses_are_counted(void **state)
+static void conflicts_failed_reads_and_losses_are_counted(void **)
 {
-    (void)state;
     struct script *w = script_open_with((const char *const[]){ "statistics", "yes", "renew-interval", "7s", NULL });
     leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     script_lead(w);
@@ -70,9 +68,8 @@ static void conflicts_failed_reads_and_losses_are_counted(void **state)
     script_close(w);
 }
 
-static void a_write_without_an_answer_is_unknown(void **state)
+static void a_write_without_an_answer_is_unknown(void **)
 {
-    (void)state;
     struct script *w = script_open_with((const char *const[]){ "statistics", "yes", "renew-interval", "7s", NULL });
     leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     script_lead(w);
@@ -83,9 +80,8 @@ static void a_write_without_an_answer_is_unknown(void **state)
     script_close(w);
 }
 
-static void nothing_is_counted_unless_asked_for(void **state)
+static void nothing_is_counted_unless_asked_for(void **)
 {
-    (void)state;
     struct script *w = script_open(NULL, NULL);
     leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     script_lead(w);
@@ -102,9 +98,8 @@ static void nothing_is_counted_unless_asked_for(void **state)
     script_close(w);
 }
 
-static void bounds_grow(void **state)
+static void bounds_grow(void **)
 {
-    (void)state;
     for (size_t i = 1; i <= LEASEHOLD_LATENCY_BUCKETS; i++)
         assert_true(leasehold_latency_bound_ns(i) > leasehold_latency_bound_ns(i - 1));
     assert_int_equal(leasehold_latency_bound_ns(LEASEHOLD_LATENCY_BUCKETS), UINT64_MAX);

@@ -25,10 +25,8 @@ static struct call *watch;
 static int lines;
 static char logged[8192];
 
-static void count(void *user, int level, const char *line)
+static void count(void *, int, const char *line)
 {
-    (void)user;
-    (void)level;
     lines += strstr(line, "waiting for the long lease") != NULL;
     size_t used = strlen(logged);
     snprintf(logged + used, sizeof logged - used, "%s\n", line);
@@ -49,9 +47,8 @@ static void begin(const char *outlive)
     logged[0] = '\0';
 }
 
-static int end(void **state)
+static int end(void **)
 {
-    (void)state;
     leasehold_group_unref(g);
     script_turn(w);
     script_close(w);
@@ -72,14 +69,13 @@ static void show(unsigned version, uint64_t heir, int seconds)
 
 static int64_t seconds_left(void)
 {
-    struct metrics_row row = { 0 };
+    struct metrics_row row = {};
     group_fill_metrics(g, &row);
     return row.long_wait_end_s ? row.long_wait_end_s - w->now.wall_ns / NS_PER_S : 0;
 }
 
-static void a_silence_is_reported_once_after_the_time_of_the_heirs(void **state)
+static void a_silence_is_reported_once_after_the_time_of_the_heirs(void **)
 {
-    (void)state;
     begin("1h");
     show(1, HEIR, 3);
     show(2, HEIR, 19);
@@ -91,9 +87,8 @@ static void a_silence_is_reported_once_after_the_time_of_the_heirs(void **state)
     assert_int_equal(seconds_left(), 0);
 }
 
-static void a_new_candidate_reports_a_silence_after_three_renew_intervals(void **state)
+static void a_new_candidate_reports_a_silence_after_three_renew_intervals(void **)
 {
-    (void)state;
     begin("1h");
     show(1, HEIR, 9);
     assert_int_equal(lines + seconds_left(), 0);
@@ -103,18 +98,16 @@ static void a_new_candidate_reports_a_silence_after_three_renew_intervals(void *
     expect_logged("(59m50s), since the last leader may work without the API server; if it is dead, run `leasehold release g");
 }
 
-static void a_withdrawal_ends_the_report(void **state)
+static void a_withdrawal_ends_the_report(void **)
 {
-    (void)state;
     begin("1h");
     show(1, HEIR, 30);
     group_step(g, &(struct election_event){ .kind = ELECTION_WITHDRAWN, .withdrawals = { .ids = { HEIR } } });
     assert_int_equal(seconds_left(), 0);
 }
 
-static void an_edit_of_the_holder_is_reported_again(void **state)
+static void an_edit_of_the_holder_is_reported_again(void **)
 {
-    (void)state;
     begin("1h");
     show(1, HEIR, 30);
     struct election_event edit = { .kind = ELECTION_WATCHED,
@@ -127,9 +120,8 @@ static void an_edit_of_the_holder_is_reported_again(void **state)
     assert_int_equal(lines, 2);
 }
 
-static void an_heir_reports_nothing(void **state)
+static void an_heir_reports_nothing(void **)
 {
-    (void)state;
     begin("1h");
     show(1, election_nonce(&g->election), 30);
     assert_int_equal(lines + seconds_left(), 0);
@@ -137,9 +129,8 @@ static void an_heir_reports_nothing(void **state)
 
 /* After a deletion, the renewals of another leader do not end the long wait for the first one. But they show that the group has a worker.
  */
-static void a_leader_that_renews_without_heirs_is_not_reported(void **state)
+static void a_leader_that_renews_without_heirs_is_not_reported(void **)
 {
-    (void)state;
     begin("0s");
     show(1, HEIR, 3);
     script_answer(w, script_take(w, "GET", "/leases/g"), 404, script_absent);
@@ -149,9 +140,8 @@ static void a_leader_that_renews_without_heirs_is_not_reported(void **state)
     assert_int_equal(lines + seconds_left(), 0);
 }
 
-static void an_outage_is_not_reported(void **state)
+static void an_outage_is_not_reported(void **)
 {
-    (void)state;
     begin("1h");
     show(1, HEIR, 1);
     script_answer(w, script_take(w, "GET", "/leases/g"), 500, "");
@@ -183,9 +173,8 @@ static struct call *campaign(void)
     return script_take(w, "PUT", "/leases/g");
 }
 
-static void a_silence_is_reported_although_a_write_was_once_refused(void **state)
+static void a_silence_is_reported_although_a_write_was_once_refused(void **)
 {
-    (void)state;
     struct call *put = campaign();
     script_answer(w, put, 429, "");
     show(11, HEIR, 0);
@@ -230,17 +219,15 @@ static void leave(void)
     script_advance(w, 30000);
 }
 
-static void a_failed_release_names_the_short_lease_without_heirs(void **state)
+static void a_failed_release_names_the_short_lease_without_heirs(void **)
 {
-    (void)state;
     lead();
     leave();
     expect_logged("wait until its lease of 15s expires\n");
 }
 
-static void a_failed_release_names_the_long_lease(void **state)
+static void a_failed_release_names_the_long_lease(void **)
 {
-    (void)state;
     lead();
     struct call *put = find_heir();
     script_answer(w, put, 200, script_stored(put, 12));
@@ -248,27 +235,24 @@ static void a_failed_release_names_the_long_lease(void **state)
     expect_logged("wait until its lease of 61m32s expires, unless they are heirs");
 }
 
-static void a_failed_release_counts_an_unanswered_renewal(void **state)
+static void a_failed_release_counts_an_unanswered_renewal(void **)
 {
-    (void)state;
     lead();
     find_heir();
     leave();
     expect_logged("wait until its lease of 61m32s expires");
 }
 
-static void a_failed_withdrawal_names_the_long_lease(void **state)
+static void a_failed_withdrawal_names_the_long_lease(void **)
 {
-    (void)state;
     begin("1h");
     show(1, election_nonce(&g->election), 1);
     leave();
     expect_logged("new candidates wait for 60m\n");
 }
 
-static void a_damaged_record_names_the_long_lease(void **state)
+static void a_damaged_record_names_the_long_lease(void **)
 {
-    (void)state;
     struct election_event edit = { .kind = ELECTION_WATCHED,
                                    .record = { .kind = RECORD_UNREADABLE },
                                    .version = { .uid = "u", .resource_version = 2 } };
@@ -284,9 +268,8 @@ static void a_damaged_record_names_the_long_lease(void **state)
 }
 
 /* It may come from a backup. */
-static void a_declaration_outwaits_heirs_that_the_record_does_not_name(void **state)
+static void a_declaration_outwaits_heirs_that_the_record_does_not_name(void **)
 {
-    (void)state;
     struct record r = { .kind = RECORD_HELD, .holder = "a", .mark = { .present = true, .names_holder = true } };
     assert_false(declared_may_have_heirs(&r, "a"));
     assert_true(declared_may_have_heirs(&r, declared_name(&r)));

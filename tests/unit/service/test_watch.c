@@ -46,9 +46,8 @@ static const char bookmark[] =
     "{\"type\":\"BOOKMARK\",\"object\":{\"kind\":\"Lease\",\"apiVersion\":\"coordination.k8s.io/v1\",\"metadata\":"
     "{\"resourceVersion\":\"77\"}}}\n";
 
-static void a_release_is_answered_by_a_write_at_once(void **state)
+static void a_release_is_answered_by_a_write_at_once(void **)
 {
-    (void)state;
     begin();
     script_stream(w, watch, event("MODIFIED", script_lease(NULL, 6, 1)));
     struct call *put = script_take(w, "PUT", "/g");
@@ -65,9 +64,8 @@ static struct call *next_renewal(void)
 }
 
 /* The events of its own renewals would delay the answers to them. */
-static void the_watch_of_a_leader_rests_while_its_line_is_slow(void **state)
+static void the_watch_of_a_leader_rests_while_its_line_is_slow(void **)
 {
-    (void)state;
     w = script_open(NULL, NULL);
     g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     watch = script_lead(w);
@@ -90,9 +88,8 @@ static void the_watch_of_a_leader_rests_while_its_line_is_slow(void **state)
     end();
 }
 
-static void the_watch_of_a_standby_does_not_rest(void **state)
+static void the_watch_of_a_standby_does_not_rest(void **)
 {
-    (void)state;
     w = script_open(NULL, NULL);
     g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     watch = script_lead(w);
@@ -113,9 +110,8 @@ static void the_watch_of_a_standby_does_not_rest(void **state)
     end();
 }
 
-static void renewals_restart_the_wait(void **state)
+static void renewals_restart_the_wait(void **)
 {
-    (void)state;
     begin();
     for (unsigned version = 6; version < 16; version++) {
         script_advance(w, 5000);
@@ -126,9 +122,8 @@ static void renewals_restart_the_wait(void **state)
     end();
 }
 
-static void deletion_is_a_hint(void **state)
+static void deletion_is_a_hint(void **)
 {
-    (void)state;
     begin();
     script_stream(w, watch, event("DELETED", script_lease("b", 6, 15)));
     script_answer(w, script_take(w, "GET", "/g"), 200, script_lease("b", 7, 15));
@@ -136,9 +131,8 @@ static void deletion_is_a_hint(void **state)
     end();
 }
 
-static void resumes_at_once_after_a_clean_end(void **state)
+static void resumes_at_once_after_a_clean_end(void **)
 {
-    (void)state;
     begin();
     script_stream(w, watch, bookmark);
     script_advance(w, 2000);
@@ -148,9 +142,8 @@ static void resumes_at_once_after_a_clean_end(void **state)
     end();
 }
 
-static void does_not_spin_when_watches_end_at_once(void **state)
+static void does_not_spin_when_watches_end_at_once(void **)
 {
-    (void)state;
     begin();
     script_answer(w, watch, 200, "");
     size_t before = w->count;
@@ -170,9 +163,8 @@ static void does_not_spin_when_watches_end_at_once(void **state)
     end();
 }
 
-static void starts_anew_when_its_version_is_gone(void **state)
+static void starts_anew_when_its_version_is_gone(void **)
 {
-    (void)state;
     const char *gone =
         "{\"type\":\"ERROR\",\"object\":{\"kind\":\"Status\",\"apiVersion\":\"v1\",\"status\":\"Failure\",\"reason\":\"Expired\","
         "\"message\":\"too old resource version\",\"code\":410}}\n";
@@ -196,9 +188,8 @@ static void starts_anew_when_its_version_is_gone(void **state)
 }
 
 /* The server accepts a watch from a version that it has not reached, and sends nothing. */
-static void starts_anew_when_the_revision_went_back(void **state)
+static void starts_anew_when_the_revision_went_back(void **)
 {
-    (void)state;
     for (int i = 0; i < 4; i++) {
         unsigned restored = i % 2 ? 3 : 20; /* below and above the last version of the lock */
         bool opens_first = i / 2;
@@ -224,9 +215,8 @@ static void starts_anew_when_the_revision_went_back(void **state)
     }
 }
 
-static void a_quiet_watch_is_resumed(void **state)
+static void a_quiet_watch_is_resumed(void **)
 {
-    (void)state;
     w = script_open(NULL, NULL);
     g = script_group(w, "g", LEASEHOLD_OBSERVER);
     struct call *get = script_take(w, "GET", "/g");
@@ -250,9 +240,8 @@ static const char no_progress[] =
     "stream was requested by the client but the required storage feature RequestWatchProgress is disabled\",\"reason\":"
     "\"InternalError\",\"code\":500}}\n";
 
-static void watches_any_version_when_the_newest_is_refused(void **state)
+static void watches_any_version_when_the_newest_is_refused(void **)
 {
-    (void)state;
     begin();
     script_stream(w, watch, no_progress);
     assert_true(watch->cancelled);
@@ -281,9 +270,8 @@ static void watches_any_version_when_the_newest_is_refused(void **state)
     end();
 }
 
-static void does_not_spin_when_the_present_state_is_too_old(void **state)
+static void does_not_spin_when_the_present_state_is_too_old(void **)
 {
-    (void)state;
     const char *gone =
         "{\"type\":\"ERROR\",\"object\":{\"kind\":\"Status\",\"apiVersion\":\"v1\",\"status\":\"Failure\",\"reason\":\"Expired\","
         "\"message\":\"too old resource version\",\"code\":410}}\n";
@@ -309,9 +297,8 @@ static void does_not_spin_when_the_present_state_is_too_old(void **state)
     end();
 }
 
-static void pauses_grow_while_it_cannot_be_opened(void **state)
+static void pauses_grow_while_it_cannot_be_opened(void **)
 {
-    (void)state;
     begin();
     script_fail(w, watch, TRANSPORT_BROKEN, "reset");
     int watches = 0;
@@ -330,9 +317,8 @@ static void pauses_grow_while_it_cannot_be_opened(void **state)
     end();
 }
 
-static void a_forbidden_watch_leaves_polling(void **state)
+static void a_forbidden_watch_leaves_polling(void **)
 {
-    (void)state;
     w = script_open(NULL, NULL);
     g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     struct call *get = script_take(w, "GET", "/g");
@@ -361,9 +347,8 @@ static void a_forbidden_watch_leaves_polling(void **state)
     end();
 }
 
-static void silence_is_noticed_before_the_lease_is_over(void **state)
+static void silence_is_noticed_before_the_lease_is_over(void **)
 {
-    (void)state;
     begin();
     script_advance(w, 9999);
     script_nothing(w);
@@ -374,9 +359,8 @@ static void silence_is_noticed_before_the_lease_is_over(void **state)
     end();
 }
 
-static void a_grown_lease_lengthens_neither_the_silence_nor_a_pause(void **state)
+static void a_grown_lease_lengthens_neither_the_silence_nor_a_pause(void **)
 {
-    (void)state;
     w = script_open("stop-timeout", "60s");
     g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     int lease_s = (int)(election_settings(&g->election)->lease_duration_ns / NS_PER_S);
@@ -443,7 +427,7 @@ static void open_group(bool outlives, int role)
 #define WITH_HEIRS                                                                                                                         \
     "\\\"leaseDurationMs\\\":3690000,\\\"released\\\":false,\\\"heirLeaseMs\\\":15000,\\\"heirs\\\":[\\\"000000000ca70000\\\"]"
 
-static void silence_is_noticed_whatever_the_lock_is_like(void **state)
+static void silence_is_noticed_whatever_the_lock_is_like(void **)
 {
     static const struct {
         const char *name, *annotations, *spec;
@@ -462,7 +446,6 @@ static void silence_is_noticed_whatever_the_lock_is_like(void **state)
         { "another elector that renews seldom", "", HELD_FOR(60), false, 40 },
     };
     enum { STANDBY, HELD_BACK, OBSERVER, KINDS };
-    (void)state;
     for (size_t i = 0; i < KINDS * sizeof locks / sizeof *locks; i++) {
         size_t lock = i / KINDS, kind = i % KINDS;
         open_group(locks[lock].outlives, kind == OBSERVER ? LEASEHOLD_OBSERVER : LEASEHOLD_CANDIDATE);
@@ -477,9 +460,8 @@ static void silence_is_noticed_whatever_the_lock_is_like(void **state)
 }
 
 /* The watch has missed the deletion of a lock with a longer lease. */
-static void silence_is_noticed_sooner_once_a_read_finds_no_lock(void **state)
+static void silence_is_noticed_sooner_once_a_read_finds_no_lock(void **)
 {
-    (void)state;
     open_group(false, LEASEHOLD_OBSERVER);
     script_stream(w, watch, event("ADDED", script_lease("b", 5, 600)));
     script_advance(w, 200);
@@ -516,10 +498,9 @@ static void begin_as_refused_leader(int status)
     assert_false(watch->cancelled);
 }
 
-static void a_refused_leader_keeps_its_watch_and_sees_the_next_one(void **state)
+static void a_refused_leader_keeps_its_watch_and_sees_the_next_one(void **)
 {
     static const int statuses[] = { 401, 403, 429, 503 };
-    (void)state;
     for (size_t i = 0; i < sizeof statuses / sizeof *statuses; i++) {
         begin_as_refused_leader(statuses[i]);
         script_stream(w, watch, event("ADDED", script_lease("b", 50, 15)));
@@ -528,9 +509,8 @@ static void a_refused_leader_keeps_its_watch_and_sees_the_next_one(void **state)
     }
 }
 
-static void silence_is_noticed_within_a_second_once_the_refused_work_has_ended(void **state)
+static void silence_is_noticed_within_a_second_once_the_refused_work_has_ended(void **)
 {
-    (void)state;
     begin_as_refused_leader(503);
     assert_int_equal(leasehold_group_work_stopped(g, 1), 0);
     refuse_for(503, 1000);
@@ -538,9 +518,8 @@ static void silence_is_noticed_within_a_second_once_the_refused_work_has_ended(v
     end();
 }
 
-static void neighbours_and_garbage_are_not_believed(void **state)
+static void neighbours_and_garbage_are_not_believed(void **)
 {
-    (void)state;
     begin();
     char other[16384];
     strcpy(other, script_lease(NULL, 6, 1));
@@ -558,9 +537,8 @@ static void neighbours_and_garbage_are_not_believed(void **state)
     end();
 }
 
-static void many_events_in_one_piece_and_one_in_many(void **state)
+static void many_events_in_one_piece_and_one_in_many(void **)
 {
-    (void)state;
     begin();
     char all[40000] = "";
     for (unsigned version = 6; version < 20; version++)
@@ -590,9 +568,8 @@ static const char *stored_by_a_server(const struct call *put, unsigned version)
 }
 
 /* The watch may show a write before its answer arrives. Both orders give the same evidence of who has renewed, and the same next write. */
-static void managers_are_read_once_whichever_comes_first(void **state)
+static void managers_are_read_once_whichever_comes_first(void **)
 {
-    (void)state;
     for (int watch_first = 0; watch_first < 2; watch_first++) {
         w = script_open(NULL, NULL);
         g = script_group(w, "g", LEASEHOLD_CANDIDATE);
@@ -617,9 +594,8 @@ static void managers_are_read_once_whichever_comes_first(void **state)
 /* A Lease of a later Kubernetes, whose spec has a field 99. */
 #define LATER_LEASE "k8s\0\n\37\n\26coordination.k8s.io/v1\22\5Lease\22\6\22\4\232\6\1x"
 
-static void an_answer_that_protobuf_cannot_show_is_asked_for_in_json(void **state)
+static void an_answer_that_protobuf_cannot_show_is_asked_for_in_json(void **)
 {
-    (void)state;
     w = script_open(NULL, NULL);
     g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     struct call *get = script_take(w, "GET", "/g");
@@ -637,9 +613,8 @@ static void an_answer_that_protobuf_cannot_show_is_asked_for_in_json(void **stat
     end();
 }
 
-static void an_event_that_protobuf_cannot_show_is_asked_for_in_json(void **state)
+static void an_event_that_protobuf_cannot_show_is_asked_for_in_json(void **)
 {
-    (void)state;
     static const char event_bytes[] = "\0\0\0\73\n\10MODIFIED\22\57\n\55" LATER_LEASE;
     begin();
     script_stream(w, watch, bookmark);
@@ -658,9 +633,8 @@ static void an_event_that_protobuf_cannot_show_is_asked_for_in_json(void **state
 }
 
 /* A server that answers in protobuf also takes it. When it refuses such a body after all, the next one is JSON. */
-static void a_write_is_protobuf_once_the_server_has_used_it(void **state)
+static void a_write_is_protobuf_once_the_server_has_used_it(void **)
 {
-    (void)state;
     static const char absent[] = "k8s\000\012\014\012\002v1\022\006Status\0228\022\007Failure\"\010NotFound* "
                                  "\012\001g\022\023coordination.k8s.io\032\006leases0\224\003";
     w = script_open(NULL, NULL);

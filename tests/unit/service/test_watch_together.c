@@ -74,9 +74,8 @@ static void end(void)
     script_close(w);
 }
 
-static void a_release_is_told_to_its_lock_alone(void **state)
+static void a_release_is_told_to_its_lock_alone(void **)
 {
-    (void)state;
     begin();
     tell(3, "MODIFIED", NULL, 30);
     assert_non_null(strstr(script_take(w, "PUT", "/leases/g3")->body, "\"resourceVersion\":\"30\""));
@@ -84,9 +83,8 @@ static void a_release_is_told_to_its_lock_alone(void **state)
     end();
 }
 
-static void neighbours_are_passed_over(void **state)
+static void neighbours_are_passed_over(void **)
 {
-    (void)state;
     begin();
     static char line[20000];
     snprintf(line, sizeof line, "{\"type\":\"MODIFIED\",\"object\":%s}\n", script_lease(NULL, 40, 1)); /* g, of somebody else */
@@ -96,9 +94,8 @@ static void neighbours_are_passed_over(void **state)
     end();
 }
 
-static void the_end_of_the_stream_is_told_to_all(void **state)
+static void the_end_of_the_stream_is_told_to_all(void **)
 {
-    (void)state;
     begin();
     for (int i = 0; i < LOCKS; i++)
         tell(i, "ADDED", "b", 10 + (unsigned)i);
@@ -128,9 +125,8 @@ static void the_end_of_the_stream_is_told_to_all(void **state)
     end();
 }
 
-static void one_that_is_silent_costs_no_watch_where_another_speaks(void **state)
+static void one_that_is_silent_costs_no_watch_where_another_speaks(void **)
 {
-    (void)state;
     begin();
     for (unsigned version = 50; version < 54; version++) {
         script_advance(w, 4000);
@@ -142,9 +138,8 @@ static void one_that_is_silent_costs_no_watch_where_another_speaks(void **state)
     end();
 }
 
-static void where_it_is_forbidden_each_has_its_own(void **state)
+static void where_it_is_forbidden_each_has_its_own(void **)
 {
-    (void)state;
     open_groups();
     for (int i = 0; i < LOCKS; i++) {
         get[i] = script_take(w, "GET", "");
@@ -192,7 +187,7 @@ static int forbid_sharing(const char *kind, int locks)
     return advised;
 }
 
-static void a_wider_role_is_advised_once_and_only_for_polled_leases(void **state)
+static void a_wider_role_is_advised_once_and_only_for_polled_leases(void **)
 {
     static const struct {
         const char *kind;
@@ -200,7 +195,6 @@ static void a_wider_role_is_advised_once_and_only_for_polled_leases(void **state
     } cases[] = {
         { "lease", 8, 0 }, { "lease", 9, 0 }, { "lease", 64, 0 }, { "lease", 65, 1 }, { "lease", 70, 1 }, { "configmap", 65, 0 }
     };
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         assert_int_equal(forbid_sharing(cases[i].kind, cases[i].locks), cases[i].advised);
         end();
@@ -215,9 +209,8 @@ static int streams(void)
     return count;
 }
 
-static void locks_leave_streams_for_rosters(void **state)
+static void locks_leave_streams_for_rosters(void **)
 {
-    (void)state;
     forbid_sharing("lease", 65);
     assert_int_equal(streams(), 64);
     group[0] = leasehold_group_unref(group[0]);
@@ -228,9 +221,8 @@ static void locks_leave_streams_for_rosters(void **state)
     end();
 }
 
-static void it_stands_until_the_last_lock_has_left(void **state)
+static void it_stands_until_the_last_lock_has_left(void **)
 {
-    (void)state;
     begin();
     for (int i = 0; i < LOCKS; i++) {
         assert_true(watch->waits);
@@ -241,9 +233,8 @@ static void it_stands_until_the_last_lock_has_left(void **state)
     end();
 }
 
-static void who_comes_later_shares_it(void **state)
+static void who_comes_later_shares_it(void **)
 {
-    (void)state;
     begin();
     leasehold_group *late = script_group(w, "late", LEASEHOLD_CANDIDATE);
     script_take(w, "GET", "/leases/late");
@@ -255,9 +246,8 @@ static void who_comes_later_shares_it(void **state)
 }
 
 /* Ten that began to lead at ten different times renew on a common tick or two, each with some time to spare. */
-static void renewals_leave_together(void **state)
+static void renewals_leave_together(void **)
 {
-    (void)state;
     begin();
     for (int i = 0; i < LOCKS; i++) {
         script_advance(w, 3);

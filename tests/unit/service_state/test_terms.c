@@ -17,9 +17,8 @@
 
 static _Atomic int64_t clock_ns;
 
-static leasehold_time now(void *data)
+static leasehold_time now(void *)
 {
-    (void)data;
     int64_t ns = atomic_load(&clock_ns);
     return (leasehold_time){ ns, ns, 0 };
 }
@@ -39,10 +38,9 @@ static bool is_whole(const struct term_snapshot *got)
     return got->token == expected.token && strcmp(got->uid, expected.uid) == 0;
 }
 
-static void a_term_runs_until_its_end_by_either_clock(void **state)
+static void a_term_runs_until_its_end_by_either_clock(void **)
 {
-    (void)state;
-    struct terms t = { 0 };
+    struct terms t = {};
     struct term_snapshot got;
     atomic_store(&clock_ns, 10);
     assert_false(terms_read(&t, &reading, NULL));
@@ -62,10 +60,9 @@ static void a_term_runs_until_its_end_by_either_clock(void **state)
     assert_false(terms_read(&t, &reading, &got));
 }
 
-static void never_true_again_in_a_term(void **state)
+static void never_true_again_in_a_term(void **)
 {
-    (void)state;
-    struct terms t = { 0 };
+    struct terms t = {};
     struct term_snapshot term = term_of(1, 100);
     atomic_store(&clock_ns, 50);
     terms_begin(&t, &term);
@@ -92,10 +89,9 @@ static leasehold_time now_before_a_freeze(void *data)
 }
 
 /* The other way round, the end of a later term would be held against a time from before it. */
-static void the_clock_is_read_after_the_term(void **state)
+static void the_clock_is_read_after_the_term(void **)
 {
-    (void)state;
-    struct terms t = { 0 };
+    struct terms t = {};
     struct term_snapshot term = term_of(1, 100), got;
     const struct terms_clock freezing = { now_before_a_freeze, &t };
     atomic_store(&clock_ns, 50);
@@ -114,9 +110,8 @@ static struct {
     uint64_t published, until;
 } divided;
 
-static void publish_meanwhile(int number)
+static void publish_meanwhile(int)
 {
-    (void)number;
     if (mprotect(divided.pages + divided.page, divided.page, PROT_READ | PROT_WRITE) != 0)
         abort();
     while (divided.published < divided.until) {
@@ -142,9 +137,8 @@ static void read_across(size_t border, uint64_t publications)
     memset(divided.terms, 0, sizeof *divided.terms);
 }
 
-static void snapshots_are_whole_wherever_a_reader_is_interrupted(void **state)
+static void snapshots_are_whole_wherever_a_reader_is_interrupted(void **)
 {
-    (void)state;
     struct sigaction before, meanwhile = { .sa_handler = publish_meanwhile };
     atomic_store(&clock_ns, 50);
     divided.page = (size_t)sysconf(_SC_PAGESIZE);
@@ -191,9 +185,8 @@ static void *read_on(void *data)
     return NULL;
 }
 
-static void snapshots_are_whole_on_every_thread(void **state)
+static void snapshots_are_whole_on_every_thread(void **)
 {
-    (void)state;
     static struct shared s;
     pthread_t reader[READERS];
     for (int i = 0; i < READERS; i++)

@@ -12,9 +12,8 @@ static bool same(const char *a, const char *b)
     return warned_digest("g", a) == warned_digest("g", b);
 }
 
-static void numbers_do_not_make_a_warning_new(void **state)
+static void numbers_do_not_make_a_warning_new(void **)
 {
-    (void)state;
     assert_true(same("cannot connect to localhost port 6443 after 0 ms", "cannot connect to localhost port 6443 after 12 ms"));
     assert_true(same("no answer for 9.5s", "no answer for 1m30s"));
     assert_true(same("cannot connect to 10.0.0.1:6443", "cannot connect to 10.0.0.12:6443"));

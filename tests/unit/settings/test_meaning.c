@@ -33,11 +33,10 @@ static void says(const struct meaning *m, enum meaning_topic topic, const char *
     assert_string_equal(text, expected);
 }
 
-static void the_defaults(void **state)
+static void the_defaults(void **)
 {
     const struct election_settings s = settings_of(LIBRARY, "", "lease");
     struct meaning m = meaning_of(&s, 0, true);
-    (void)state;
     says(&m, MEANING_OUTAGE, "an API outage of up to 5.5s does not stop the leader's work, whenever it begins; one of 10s always does");
     says(&m, MEANING_FAILOVER,
          "after a crash of the leader or its node, a standby leads when the lease has expired, usually within 15s "
@@ -46,12 +45,11 @@ static void the_defaults(void **state)
          "the API server gets 18 requests a minute with any number of replicas: the leader renews, and standbys only watch");
 }
 
-static void with_heirs(void **state)
+static void with_heirs(void **)
 {
     leasehold_options *o = leasehold_options_new();
     struct election_settings s;
     char sentence[MESSAGE_MAX];
-    (void)state;
     assert_int_equal(leasehold_options_set(o, "outlive", "1h"), 0);
     assert_int_equal(leasehold_options_set(o, "outlive-key-file", "key"), 0);
     assert_int_equal(options_election(o, &s, sentence), 0);
@@ -65,11 +63,10 @@ static void with_heirs(void **state)
          "two requests after the end of the work");
 }
 
-static void a_measured_latency_counts(void **state)
+static void a_measured_latency_counts(void **)
 {
     const struct election_settings s = settings_of(LIBRARY, "", "lease");
     struct meaning m = meaning_of(&s, 4 * MS + 1, true);
-    (void)state;
     assert_int_equal(m.harmless_ns, 5500 * MS);
     says(&m, MEANING_FAILOVER,
          "after a crash of the leader or its node, a standby leads when the lease has expired, usually within 15s "
@@ -80,11 +77,10 @@ static void a_measured_latency_counts(void **state)
     says(&m, MEANING_OUTAGE, "even a short API outage can stop the leader's work; one of 10s always does");
 }
 
-static void without_a_watch_standbys_read(void **state)
+static void without_a_watch_standbys_read(void **)
 {
     const struct election_settings s = settings_of(LIBRARY, "", "lease");
     const struct meaning m = meaning_of(&s, 4 * MS, false);
-    (void)state;
     says(&m, MEANING_FAILOVER,
          "after a crash of the leader or its node, a standby leads when the lease has expired, usually within 17.4s "
          "(longest times: docs/reference/takeovers.md); after a planned stop, at most 2.4s after the end of the work");
@@ -93,11 +89,10 @@ static void without_a_watch_standbys_read(void **state)
          "lock");
 }
 
-static void few_requests_have_a_fraction(void **state)
+static void few_requests_have_a_fraction(void **)
 {
     const struct election_settings s = settings_of(LIBRARY, "5m", "lease");
     const struct meaning m = meaning_of(&s, 0, true);
-    (void)state;
     says(&m, MEANING_REQUESTS,
          "the API server gets 0.9 requests a minute with any number of replicas: the leader renews, and standbys only watch");
 }
@@ -169,11 +164,10 @@ static struct meaning meaning_with_deadline(enum candidate candidate, const char
     return meaning_of(&s, 0, true);
 }
 
-static void the_manual_has_the_same_figures(void **state)
+static void the_manual_has_the_same_figures(void **)
 {
     static const char *const deadlines[] = { "10s", "40s", "2m" };
     char *page = read_page(DEADLINES_PAGE);
-    (void)state;
     for (size_t i = 0; i < sizeof deadlines / sizeof deadlines[0]; i++) {
         const struct meaning run = meaning_with_deadline(RUN, deadlines[i]), library = meaning_with_deadline(LIBRARY, deadlines[i]);
 

@@ -19,9 +19,8 @@ static void refuses(const char *name, const char *value, const char *sentence)
     leasehold_options_unref(o);
 }
 
-static void refused_values_say_what_is_wanted(void **state)
+static void refused_values_say_what_is_wanted(void **)
 {
-    (void)state;
     refuses("lease-duraton", "15s", "there is no setting lease-duraton; did you mean lease-duration");
     refuses("port", "1", "there is no setting port");
     refuses("jitter", "x", "jitter is x, but must be a factor like 1.2");
@@ -66,9 +65,8 @@ static void takes(const char *name, const char *value)
     leasehold_options_unref(o);
 }
 
-static void yes_and_no_have_many_spellings(void **state)
+static void yes_and_no_have_many_spellings(void **)
 {
-    (void)state;
     static const char *const words[][2] = { { "yes", "no" }, { "true", "false" }, { "True", "FALSE" }, { "on", "off" }, { "1", "0" } };
     leasehold_options *o = leasehold_options_new();
     for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
@@ -83,9 +81,8 @@ static void yes_and_no_have_many_spellings(void **state)
     leasehold_options_unref(o);
 }
 
-static void selectors_are_labels_as_kubernetes_takes_them(void **state)
+static void selectors_are_labels_as_kubernetes_takes_them(void **)
 {
-    (void)state;
     takes("selector", "");
     takes("selector", "app=reports");
     takes("selector", "app.kubernetes.io/name=Reports_2.0,tier=web,flag=");
@@ -116,9 +113,8 @@ static void selectors_are_labels_as_kubernetes_takes_them(void **state)
     takes("member-pods", "ready");
 }
 
-static void values_are_kept_and_put_back(void **state)
+static void values_are_kept_and_put_back(void **)
 {
-    (void)state;
     leasehold_options *o = leasehold_options_new();
     assert_string_equal(leasehold_options_get(o, "lease-duration"), "37s");
     assert_int_equal(leasehold_options_set(o, "lease-duration", "20s"), 0);
@@ -152,9 +148,8 @@ static void contradicts(const char *text, const char *sentence)
 
 #define FOLLOWS "; leave out lease-duration, since its default follows renew-deadline"
 
-static void the_inequalities_are_told_in_numbers(void **state)
+static void the_inequalities_are_told_in_numbers(void **)
 {
-    (void)state;
     contradicts("", "");
     contradicts("lease-duration = 15s\nrenew-deadline = 14s\nstop-timeout = 1s",
                 "renew-deadline 14s leaves 0.2s to stop the work, but stop-timeout is 1s: with lease-duration 15s it may be at most 13.2s"
@@ -186,9 +181,8 @@ static int64_t judged_ms(const char *const pairs[])
     return s.judged_lease_ns / 1000000;
 }
 
-static void a_configmap_has_camels_defaults(void **state)
+static void a_configmap_has_camels_defaults(void **)
 {
-    (void)state;
     leasehold_options *o = leasehold_options_new();
     assert_string_equal(leasehold_options_get(o, "lease-duration"), "37s");
     assert_int_equal(leasehold_options_set(o, "lock", "configmap"), 0);
@@ -213,9 +207,8 @@ static void a_configmap_has_camels_defaults(void **state)
 
 /* docs/internals/design.md, rule "dead before expiry": beside peers that compare stamps L is min(own L, --peer-lease) less the skew of
  * clocks. */
-static void peers_that_compare_stamps_shorten_the_lease(void **state)
+static void peers_that_compare_stamps_shorten_the_lease(void **)
 {
-    (void)state;
     assert_int_equal(judged_ms((const char *[]){ NULL }), 15000);
     assert_int_equal(judged_ms((const char *[]){ "lock", "configmap", NULL }), 19500);
     assert_int_equal(judged_ms((const char *[]){ "lock", "configmap", "peer-lease", "18s", NULL }), 17500);
@@ -224,9 +217,8 @@ static void peers_that_compare_stamps_shorten_the_lease(void **state)
     assert_int_equal(judged_ms((const char *[]){ "peer-lease", "14s", NULL }), 13500);
 }
 
-static void a_file_is_all_or_nothing(void **state)
+static void a_file_is_all_or_nothing(void **)
 {
-    (void)state;
     leasehold_options *o = leasehold_options_new();
     const char *good = "# ours\n\n  lease-duration = 30s  \r\nidentity=a b \\# c\nuser-agent = app=x\n";
     assert_int_equal(options_parse(o, "f", good, strlen(good)), 0);
@@ -247,9 +239,8 @@ static void a_file_is_all_or_nothing(void **state)
     leasehold_options_unref(o);
 }
 
-static void the_environment_is_read_by_the_table(void **state)
+static void the_environment_is_read_by_the_table(void **)
 {
-    (void)state;
     leasehold_options *o = leasehold_options_new();
     setenv("LEASEHOLD_PORT", "tcp://10.0.0.1:80", 1);
     setenv("LEASEHOLD_JITTER", "", 1);
@@ -266,9 +257,8 @@ static void the_environment_is_read_by_the_table(void **state)
     leasehold_options_unref(o);
 }
 
-static void overrides_are_for_groups(void **state)
+static void overrides_are_for_groups(void **)
 {
-    (void)state;
     leasehold_options *o = leasehold_options_new(), *overrides = leasehold_options_new(), *merged = NULL;
     char sentence[MESSAGE_MAX];
     leasehold_options_set(o, "jitter", "1.5");
@@ -285,9 +275,8 @@ static void overrides_are_for_groups(void **state)
     leasehold_options_unref(o);
 }
 
-static void a_flag_of_a_command_is_no_setting(void **state)
+static void a_flag_of_a_command_is_no_setting(void **)
 {
-    (void)state;
     static const char *const flags[] = { "drain-timeout", "once", "timeout", "output", "config", "listen" };
     leasehold_options *o = leasehold_options_new();
     for (size_t i = 0; i < sizeof flags / sizeof *flags; i++) {
@@ -297,9 +286,8 @@ static void a_flag_of_a_command_is_no_setting(void **state)
     leasehold_options_unref(o);
 }
 
-static void the_table_is_whole(void **state)
+static void the_table_is_whole(void **)
 {
-    (void)state;
     for (int i = 0; i < SETTINGS; i++) {
         const struct setting *s = &settings_table[i];
         char sentence[MESSAGE_MAX], variable[64] = "LEASEHOLD_";

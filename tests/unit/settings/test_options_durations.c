@@ -17,7 +17,7 @@
 static struct election_settings settle_with_cleanup(const char *text, int64_t cleanup_ms)
 {
     leasehold_options *o = leasehold_options_new();
-    struct election_settings s = { 0 };
+    struct election_settings s = {};
     char sentence[MESSAGE_MAX] = "";
     if (options_parse(o, "f", text, strlen(text)) < 0)
         fail_msg("%s", leasehold_options_error(o));
@@ -33,9 +33,8 @@ static struct election_settings settle(const char *text)
     return settle_with_cleanup(text, 0);
 }
 
-static void a_lease_duration_is_enough(void **state)
+static void a_lease_duration_is_enough(void **)
 {
-    (void)state;
     static const struct {
         const char *text;
         int64_t deadline_ms, retry_ms, stop_ms;
@@ -78,9 +77,8 @@ static void a_lease_duration_is_enough(void **state)
 
 /* Any whole lease duration from the least one up, not only those of the table. */
 /* What a program reads back is what counts. */
-static void derived_times_can_be_asked_for(void **state)
+static void derived_times_can_be_asked_for(void **)
 {
-    (void)state;
     leasehold_options *o = leasehold_options_new();
     assert_string_equal(leasehold_options_get(o, "renew-deadline"), "10s");
     assert_int_equal(leasehold_options_set(o, "lease-duration", "60s"), 0);
@@ -96,9 +94,8 @@ static void derived_times_can_be_asked_for(void **state)
     leasehold_options_unref(o);
 }
 
-static void the_default_lease_grows_with_the_stop_timeout(void **state)
+static void the_default_lease_grows_with_the_stop_timeout(void **)
 {
-    (void)state;
     static const char *const rows[][2] = { { "4s", "15s" }, { "4.2s", "15s" }, { "4.3s", "16s" }, { "30s", "42s" }, { NULL, "37s" } };
     leasehold_options *o = leasehold_options_new();
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
@@ -109,9 +106,8 @@ static void the_default_lease_grows_with_the_stop_timeout(void **state)
     leasehold_options_unref(o);
 }
 
-static void the_default_lease_follows_the_renew_deadline(void **state)
+static void the_default_lease_follows_the_renew_deadline(void **)
 {
-    (void)state;
     static const struct {
         const char *text;
         int64_t lease_s, stop_ms;
@@ -148,9 +144,8 @@ static void the_default_lease_follows_the_renew_deadline(void **state)
     leasehold_options_unref(o);
 }
 
-static void every_lease_duration_is_enough(void **state)
+static void every_lease_duration_is_enough(void **)
 {
-    (void)state;
     for (int configmap = 0; configmap < 2; configmap++) {
         int64_t before_ns = 0;
         for (int seconds = configmap ? 5 : 3; seconds <= 86400; seconds += seconds < 1000 ? 1 : 97) {
@@ -164,9 +159,8 @@ static void every_lease_duration_is_enough(void **state)
     }
 }
 
-static void a_cleanup_takes_its_time_from_the_lease(void **state)
+static void a_cleanup_takes_its_time_from_the_lease(void **)
 {
-    (void)state;
     static const struct {
         const char *text;
         int64_t deadline_ms, stop_ms;
@@ -230,9 +224,8 @@ static size_t compare(struct election_settings given, const struct durations *de
     return accepted;
 }
 
-static void what_was_accepted_still_is(void **state)
+static void what_was_accepted_still_is(void **)
 {
-    (void)state;
     static const struct durations defaults[] = { { 15000 * MS, 10000 * MS, 2000 * MS }, { 20000 * MS, 15000 * MS, 6000 * MS } };
     static const int64_t leases[] = { 2, 3, 5, 8, 11, 12, 13, 15, 16, 20, 30, 60, 3600, 86400 }, margins[] = { 0, 500, 3000 };
     size_t accepted = 0;
@@ -268,9 +261,8 @@ static int64_t outage_ns(const char *text, long lease_s, struct program_traits t
     return is_accepted ? election_settings_outage_ns(&s) : -1;
 }
 
-static void a_refusal_names_a_lease_only_if_one_helps(void **state)
+static void a_refusal_names_a_lease_only_if_one_helps(void **)
 {
-    (void)state;
     static const char *const rows[][2] = {
         { CHOSEN "stop-timeout = 30s", ADVICE "45s is enough)" },
         { CHOSEN "stop-timeout = 14.19s", ADVICE "30s is enough)" },
@@ -291,7 +283,7 @@ static void a_refusal_names_a_lease_only_if_one_helps(void **state)
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         char sentence[MESSAGE_MAX];
-        assert_int_equal(outage_ns(rows[i][0], 0, (struct program_traits){ 0 }, sentence), -1);
+        assert_int_equal(outage_ns(rows[i][0], 0, (struct program_traits){}, sentence), -1);
         const char *advice = strstr(sentence, ADVICE);
         if (strcmp(advice ? advice : "", rows[i][1]) != 0)
             fail_msg("%s: %s", rows[i][0], sentence);
@@ -312,12 +304,11 @@ static void expect_sufficient_lease(const char *lock, const char *more, int stop
         fail_msg("%s: a lease of %ld s is not the shortest that is enough", text, lease_s);
 }
 
-static void the_named_lease_survives_the_usual_outage(void **state)
+static void the_named_lease_survives_the_usual_outage(void **)
 {
-    (void)state;
     static const char *const locks[] = { "lock = lease", "lock = configmap" };
     static const char *const more[] = { "", "lease-duration = 10s", "kill-margin = 2s", "clock-rate-error = 10%", "retry-period = 3s" };
-    static const struct program_traits traits[] = { { 0 }, { .kills_work = true }, { .kills_work = true, .cleanup_ns = 2000 * MS } };
+    static const struct program_traits traits[] = { {}, { .kills_work = true }, { .kills_work = true, .cleanup_ns = 2000 * MS } };
     for (int stop_s = 20; stop_s < 7200; stop_s += 1 + stop_s / 4)
         for (size_t i = 0; i < 30; i++) /* each combination */
             expect_sufficient_lease(locks[i % 2], more[i % 5], stop_s, traits[i % 3]);

@@ -17,9 +17,8 @@ static int32_t of(const char *text, const char *place)
     return priority;
 }
 
-static void a_number_or_numbers_for_places(void **state)
+static void a_number_or_numbers_for_places(void **)
 {
-    (void)state;
     assert_int_equal(of("0", ""), 0);
     assert_int_equal(of("1000", "x"), 1000);
     assert_int_equal(of("eu-west-1a=10,eu-west-1b=5", "eu-west-1b"), 5);
@@ -27,10 +26,9 @@ static void a_number_or_numbers_for_places(void **state)
     assert_int_equal(of("eu-west-1a=10", ""), 0);
 }
 
-static void anything_else_is_an_error(void **state)
+static void anything_else_is_an_error(void **)
 {
     static const char *const texts[] = { "", "-1", "1001", "5x", "5,6", "a=", "=5", "a=5,", "a=5,6", "a=5=6", "99999999999999999999" };
-    (void)state;
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
         assert_int_equal(of(texts[i], "a"), -1);
 }

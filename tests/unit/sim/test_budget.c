@@ -19,9 +19,8 @@ static void tell(double at, struct fact f)
     judge_fact(&judge, &f);
 }
 
-static int setup(void **state)
+static int setup(void **)
 {
-    (void)state;
     memset(&judge, 0, sizeof judge);
     revision = 10;
     judge_begin(&judge);
@@ -37,7 +36,7 @@ static int setup(void **state)
 static void writes(double at, enum election_purpose purpose)
 {
     static struct record lock;
-    struct record before = purpose == ELECTION_ACQUIRE ? (struct record){ 0 } : lock;
+    struct record before = purpose == ELECTION_ACQUIRE ? (struct record){} : lock;
     lock = (struct record){ .kind = RECORD_HELD, .holder = "a", .duration_ms = 15000, .renew_us = SECONDS(at) };
     uint64_t base = revision++;
     tell(at, (struct fact){ .kind = FACT_APPLIED,
@@ -64,10 +63,9 @@ static void assert_broken(void)
     assert_int_equal(judge.first, CHECK_BUDGET);
 }
 
-static void a_busy_loop_is_seen(void **state)
+static void a_busy_loop_is_seen(void **)
 {
-    (void)state;
-    const struct record none = { 0 };
+    const struct record none = {};
     for (int i = 0; i < CHECK_WINDOW; i++) {
         tell(1 + i * 0.01, (struct fact){ .kind = FACT_SENT });
         tell(1.001 + i * 0.01, (struct fact){ .kind = FACT_RECEIVED, .sent = SECONDS(1 + i * 0.01), .after = &none });
@@ -77,52 +75,46 @@ static void a_busy_loop_is_seen(void **state)
     assert_broken();
 }
 
-static void a_deadline_that_never_moves_is_seen(void **state)
+static void a_deadline_that_never_moves_is_seen(void **)
 {
-    (void)state;
     tell(1, (struct fact){ .kind = FACT_SPINS });
     assert_broken();
 }
 
-static void a_renewal_each_interval_is_sound(void **state)
+static void a_renewal_each_interval_is_sound(void **)
 {
-    (void)state;
     leads_in_a_healed_world();
     for (double at = 2; at < 300; at += 3)
         writes(at, ELECTION_RENEW);
     assert_false(judge.failed);
 }
 
-static void twice_as_many_renewals_are_seen(void **state)
+static void twice_as_many_renewals_are_seen(void **)
 {
-    (void)state;
     leads_in_a_healed_world();
     for (double at = 2; at < 30; at += 1.5)
         writes(at, ELECTION_RENEW);
     assert_broken();
 }
 
-static void before_the_world_has_healed_renewals_may_be_repeated(void **state)
+static void before_the_world_has_healed_renewals_may_be_repeated(void **)
 {
-    (void)state;
     writes(0, ELECTION_ACQUIRE);
     for (double at = 2; at < 30; at += 1.5)
         writes(at, ELECTION_RENEW);
     assert_false(judge.failed);
 }
 
-static void a_read_each_retry_period_is_sound(void **state)
+static void a_read_each_retry_period_is_sound(void **)
 {
-    (void)state;
     leads_in_a_healed_world();
     for (double at = 2; at < 300; at += 2)
         tell(at, (struct fact){ .kind = FACT_SENT });
     assert_false(judge.failed);
 }
 
-static void requests_without_end_are_seen(void **state)
+static void requests_without_end_are_seen(void **)
 {
-    (void)state;
     leads_in_a_healed_world();
     for (double at = 2; at < 60; at += 0.3)
         tell(at, (struct fact){ .kind = FACT_SENT });
@@ -130,9 +122,8 @@ static void requests_without_end_are_seen(void **state)
 }
 
 /* A read each 30 ms by one that does not lead, as with a request limit of 30 ms and a server that hangs. */
-static void knocking_without_a_pause_is_seen(void **state)
+static void knocking_without_a_pause_is_seen(void **)
 {
-    (void)state;
     for (int i = 0; i < CHECK_VAIN; i++)
         tell(1 + i * 0.03, (struct fact){ .kind = FACT_SENT });
     assert_false(judge.failed);
@@ -140,19 +131,17 @@ static void knocking_without_a_pause_is_seen(void **state)
     assert_broken();
 }
 
-static void knocking_once_a_second_is_sound(void **state)
+static void knocking_once_a_second_is_sound(void **)
 {
-    (void)state;
     for (int i = 0; i < 200; i++)
         tell(1 + i, (struct fact){ .kind = FACT_SENT });
     assert_false(judge.failed);
 }
 
 /* An answer ends the row. */
-static void the_same_with_answers_is_sound(void **state)
+static void the_same_with_answers_is_sound(void **)
 {
-    (void)state;
-    const struct record none = { 0 };
+    const struct record none = {};
     for (int i = 0; i < 3 * CHECK_VAIN; i++) {
         tell(1 + i * 0.05, (struct fact){ .kind = FACT_SENT });
         tell(1.01 + i * 0.05, (struct fact){ .kind = FACT_RECEIVED, .sent = SECONDS(1 + i * 0.05), .after = &none });
@@ -160,9 +149,8 @@ static void the_same_with_answers_is_sound(void **state)
     assert_false(judge.failed);
 }
 
-static void requests_that_give_no_time_are_seen(void **state)
+static void requests_that_give_no_time_are_seen(void **)
 {
-    (void)state;
     leads_in_a_healed_world();
     for (int i = 0; i <= CHECK_BURST; i++)
         tell(2 + i * 0.001, (struct fact){ .kind = FACT_SENT });

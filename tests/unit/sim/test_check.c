@@ -28,9 +28,8 @@ static void process(int who, const char *name)
     tell(0, (struct fact){ .kind = FACT_JOINED, .who = who, .nonce = 0xa + (uint64_t)who, .rate_error_ppm = 10000 });
 }
 
-static int setup(void **state)
+static int setup(void **)
 {
-    (void)state;
     memset(&judge, 0, sizeof judge);
     memset(&lock, 0, sizeof lock);
     revision = 10;
@@ -123,9 +122,8 @@ static void assert_sound(void)
 
 /* ---- exclusive ---- */
 
-static void two_workers_at_once_are_seen(void **state)
+static void two_workers_at_once_are_seen(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     works(0.2, A, 1, true);
     works(5, B, 1, true);
@@ -133,9 +131,8 @@ static void two_workers_at_once_are_seen(void **state)
     assert_non_null(strstr(judge.message, "b (process 1) began")); /* a's lease was valid */
 }
 
-static void who_held_on_is_charged(void **state)
+static void who_held_on_is_charged(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     sees(0.2, B);
     works(0.2, A, 1, true);
@@ -146,9 +143,8 @@ static void who_held_on_is_charged(void **state)
     assert_non_null(strstr(judge.message, "a (process 0) held on"));
 }
 
-static void work_after_work_is_sound(void **state)
+static void work_after_work_is_sound(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     works(0.2, A, 1, true);
     works(14, A, 1, false);
@@ -157,18 +153,16 @@ static void work_after_work_is_sound(void **state)
     assert_sound();
 }
 
-static void two_terms_of_one_process_at_once_are_seen(void **state)
+static void two_terms_of_one_process_at_once_are_seen(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     works(0.2, A, 1, true);
     works(3, A, 2, true);
     assert_broken(CHECK_EXCLUSIVE);
 }
 
-static void an_end_told_while_work_runs_is_seen(void **state)
+static void an_end_told_while_work_runs_is_seen(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     works(0.2, A, 1, true);
     tell(3, (struct fact){ .kind = FACT_STOPPED, .who = A, .term = 1 });
@@ -177,18 +171,16 @@ static void an_end_told_while_work_runs_is_seen(void **state)
 
 /* ---- replace ---- */
 
-static void an_unexpired_record_replaced_is_seen(void **state)
+static void an_unexpired_record_replaced_is_seen(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     sees(0.2, B);
     writes(14.9, 15.5, B, ELECTION_ACQUIRE); /* fast by 1 %: 14.95 is the earliest */
     assert_broken(CHECK_REPLACE);
 }
 
-static void a_renewal_moves_the_end(void **state)
+static void a_renewal_moves_the_end(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     sees(0.2, B);
     writes(5, 5.1, A, ELECTION_RENEW);
@@ -196,18 +188,16 @@ static void a_renewal_moves_the_end(void **state)
     assert_broken(CHECK_REPLACE);
 }
 
-static void a_fast_clock_within_rho_is_sound(void **state)
+static void a_fast_clock_within_rho_is_sound(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     sees(0.1, B);
     writes(14.96, 15, B, ELECTION_ACQUIRE);
     assert_sound();
 }
 
-static void a_released_record_is_free(void **state)
+static void a_released_record_is_free(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     sees(0.2, B);
     writes(3, 3.1, A, ELECTION_RELEASE);
@@ -215,17 +205,15 @@ static void a_released_record_is_free(void **state)
     assert_sound();
 }
 
-static void a_release_over_another_record_is_seen(void **state)
+static void a_release_over_another_record_is_seen(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     writes(1, 1.1, B, ELECTION_RELEASE);
     assert_broken(CHECK_REPLACE);
 }
 
-static void who_knew_the_holder_waits_after_a_deletion(void **state)
+static void who_knew_the_holder_waits_after_a_deletion(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     sees(0.2, B);
     operator_leaves(1, (struct record){ .kind = RECORD_ABSENT });
@@ -233,9 +221,8 @@ static void who_knew_the_holder_waits_after_a_deletion(void **state)
     assert_broken(CHECK_REPLACE);
 }
 
-static void who_knew_nothing_may_take_a_deleted_lock_and_is_counted(void **state)
+static void who_knew_nothing_may_take_a_deleted_lock_and_is_counted(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     works(0.2, A, 1, true);
     operator_leaves(1, (struct record){ .kind = RECORD_ABSENT });
@@ -262,9 +249,8 @@ static void works_beside_a_newcomer_until(double end, bool is_told, bool is_froz
     works(end, A, 1, false);
 }
 
-static void an_excuse_ends_when_the_old_leader_is_told(void **state)
+static void an_excuse_ends_when_the_old_leader_is_told(void **)
 {
-    (void)state;
     works_beside_a_newcomer_until(3, true, false);
     assert_sound();
     works_beside_a_newcomer_until(3.01, true, false);
@@ -275,9 +261,8 @@ static void an_excuse_ends_when_the_old_leader_is_told(void **state)
     assert_broken(CHECK_EXCLUSIVE);
 }
 
-static void an_excuse_ends_with_the_lease_of_the_old_leader(void **state)
+static void an_excuse_ends_with_the_lease_of_the_old_leader(void **)
 {
-    (void)state;
     works_beside_a_newcomer_until(14.8, false, false);
     assert_sound();
     works_beside_a_newcomer_until(14.9, false, false);
@@ -288,7 +273,7 @@ static void an_excuse_ends_with_the_lease_of_the_old_leader(void **state)
  * decides `at` that the record is its own, and writes. */
 static void takes_its_restored_create_for_its_own(double at, bool saw_it_before, uint64_t author)
 {
-    struct record absent = { 0 }, created = held("a", 1), renewed = held("a", 2);
+    struct record absent = {}, created = held("a", 1), renewed = held("a", 2);
     struct fact create = {
         .kind = FACT_APPLIED, .who = A, .write = ELECTION_WRITE_CREATE, .version = { .uid = "one", .resource_version = 11 }
     };
@@ -312,40 +297,35 @@ static void takes_its_restored_create_for_its_own(double at, bool saw_it_before,
     tell(at + 0.1, replace);
 }
 
-static void a_create_that_was_never_seen_and_is_restored_excuses_its_writer(void **state)
+static void a_create_that_was_never_seen_and_is_restored_excuses_its_writer(void **)
 {
-    (void)state;
     takes_its_restored_create_for_its_own(11, false, 0);
     assert_sound();
     assert_int_equal(judge.counts.excused[LIMIT_NEWCOMER], 1); /* b took the deleted lock */
     assert_int_equal(judge.counts.excused[LIMIT_SAME_RECORD], 1);
 }
 
-static void a_create_that_was_seen_excuses_nothing(void **state)
+static void a_create_that_was_seen_excuses_nothing(void **)
 {
-    (void)state;
     takes_its_restored_create_for_its_own(11, true, 0);
     assert_broken(CHECK_REPLACE);
 }
 
-static void a_create_with_another_author_excuses_nothing(void **state)
+static void a_create_with_another_author_excuses_nothing(void **)
 {
-    (void)state;
     takes_its_restored_create_for_its_own(11, false, 7);
     assert_broken(CHECK_REPLACE);
 }
 
-static void a_create_excuses_nothing_after_its_lease(void **state)
+static void a_create_excuses_nothing_after_its_lease(void **)
 {
-    (void)state;
     takes_its_restored_create_for_its_own(15.1, false, 0);
     assert_broken(CHECK_REPLACE);
 }
 
 /* The answer to a's create is late, and a has been shown that its lock is gone: it must not begin beside b. */
-static void an_old_answer_after_a_deletion_excuses_nothing(void **state)
+static void an_old_answer_after_a_deletion_excuses_nothing(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     operator_leaves(0.5, (struct record){ .kind = RECORD_ABSENT });
     sees(0.6, A);
@@ -356,9 +336,8 @@ static void an_old_answer_after_a_deletion_excuses_nothing(void **state)
     assert_broken(CHECK_EXCLUSIVE);
 }
 
-static void who_cannot_know_of_the_deletion_is_excused(void **state)
+static void who_cannot_know_of_the_deletion_is_excused(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     operator_leaves(0.5, (struct record){ .kind = RECORD_ABSENT });
     writes(0.7, 0.8, B, ELECTION_ACQUIRE);
@@ -374,9 +353,8 @@ static void asks_to_write(double at, int who)
 }
 
 /* It was cut off while a's term came and went, and finds to the letter what it knew before. */
-static void what_an_operator_leaves_as_it_was_tells_nothing(void **state)
+static void what_an_operator_leaves_as_it_was_tells_nothing(void **)
 {
-    (void)state;
     const struct record garbage = { .kind = RECORD_UNREADABLE, .rest = 7 };
     operator_leaves(0, garbage);
     sees(0.1, B);
@@ -389,9 +367,8 @@ static void what_an_operator_leaves_as_it_was_tells_nothing(void **state)
 }
 
 /* The same, but it has lost a race since it knew that record: somebody wrote in between. */
-static void a_lost_race_tells_it(void **state)
+static void a_lost_race_tells_it(void **)
 {
-    (void)state;
     const struct record garbage = { .kind = RECORD_UNREADABLE, .rest = 7 };
     operator_leaves(0, garbage);
     sees(0.1, B);
@@ -405,9 +382,8 @@ static void a_lost_race_tells_it(void **state)
 }
 
 /* What it wrote itself, it knows at which version. */
-static void its_own_old_record_tells_it(void **state)
+static void its_own_old_record_tells_it(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     struct record own = lock;
     sees(0.2, A);
@@ -419,9 +395,8 @@ static void its_own_old_record_tells_it(void **state)
     assert_broken(CHECK_REPLACE);
 }
 
-static void what_it_saw_in_between_tells_it(void **state)
+static void what_it_saw_in_between_tells_it(void **)
 {
-    (void)state;
     const struct record garbage = { .kind = RECORD_UNREADABLE, .rest = 7 };
     operator_leaves(0, garbage);
     sees(0.1, B);
@@ -434,9 +409,8 @@ static void what_it_saw_in_between_tells_it(void **state)
     assert_broken(CHECK_REPLACE);
 }
 
-static void a_mark_protects_from_a_shortened_duration(void **state)
+static void a_mark_protects_from_a_shortened_duration(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     sees(0.2, B);
     struct record edited = lock;
@@ -446,9 +420,8 @@ static void a_mark_protects_from_a_shortened_duration(void **state)
     assert_broken(CHECK_REPLACE);
 }
 
-static void an_empty_lock_excuses_no_candidate_that_saw_the_leader(void **state)
+static void an_empty_lock_excuses_no_candidate_that_saw_the_leader(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     sees(0.2, B);
     operator_leaves(1, (struct record){ .kind = RECORD_ABSENT });
@@ -459,9 +432,8 @@ static void an_empty_lock_excuses_no_candidate_that_saw_the_leader(void **state)
     assert_broken(CHECK_REPLACE);
 }
 
-static void the_excuse_of_a_newcomer_is_none_for_the_next_writer(void **state)
+static void the_excuse_of_a_newcomer_is_none_for_the_next_writer(void **)
 {
-    (void)state;
     process(2, "c");
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     sees(0.2, 2);
@@ -475,9 +447,8 @@ static void the_excuse_of_a_newcomer_is_none_for_the_next_writer(void **state)
     assert_broken(CHECK_REPLACE);
 }
 
-static void the_wrong_clock_of_a_third_process_excuses_nothing(void **state)
+static void the_wrong_clock_of_a_third_process_excuses_nothing(void **)
 {
-    (void)state;
     process(2, "c");
     tell(0, (struct fact){ .kind = FACT_ADRIFT, .who = 2 });
     writes(0, 0.1, A, ELECTION_ACQUIRE);
@@ -485,9 +456,8 @@ static void the_wrong_clock_of_a_third_process_excuses_nothing(void **state)
     assert_broken(CHECK_REPLACE);
 }
 
-static void a_promise_after_a_received_edit_is_seen(void **state)
+static void a_promise_after_a_received_edit_is_seen(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     sees(0.2, B);
     operator_leaves(1, (struct record){ .kind = RECORD_EMPTIED });
@@ -500,9 +470,8 @@ static void a_promise_after_a_received_edit_is_seen(void **state)
 
 /* ---- renewal, token ---- */
 
-static void a_write_without_a_change_is_seen(void **state)
+static void a_write_without_a_change_is_seen(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     struct record same = lock;
     tell(1, (struct fact){ .kind = FACT_APPLIED,
@@ -518,9 +487,8 @@ static void a_write_without_a_change_is_seen(void **state)
 }
 
 /* Nobody reads the time of a release, so that two may be the same record; but not the same version. */
-static void a_second_release_needs_another_version(void **state)
+static void a_second_release_needs_another_version(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     writes(1, 1.1, A, ELECTION_RELEASE);
     struct record same = lock;
@@ -538,9 +506,8 @@ static void a_second_release_needs_another_version(void **state)
     assert_broken(CHECK_RENEWAL);
 }
 
-static void an_acknowledged_write_at_the_old_version_is_seen(void **state)
+static void an_acknowledged_write_at_the_old_version_is_seen(void **)
 {
-    (void)state;
     tell(1, (struct fact){ .kind = FACT_ANSWERED,
                            .who = A,
                            .write = ELECTION_WRITE_REPLACE,
@@ -549,9 +516,8 @@ static void an_acknowledged_write_at_the_old_version_is_seen(void **state)
     assert_broken(CHECK_RENEWAL);
 }
 
-static void a_token_that_does_not_grow_is_seen(void **state)
+static void a_token_that_does_not_grow_is_seen(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     starts(0.2, A, 1, revision, 14);
     writes(16, 16.1, B, ELECTION_ACQUIRE);
@@ -559,17 +525,15 @@ static void a_token_that_does_not_grow_is_seen(void **state)
     assert_broken(CHECK_TOKEN);
 }
 
-static void a_token_of_the_future_is_seen(void **state)
+static void a_token_of_the_future_is_seen(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     starts(0.2, A, 1, revision + 5, 14);
     assert_broken(CHECK_TOKEN);
 }
 
-static void an_old_success_told_late_keeps_the_order(void **state)
+static void an_old_success_told_late_keeps_the_order(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     uint64_t first = revision;
     writes(16, 16.1, B, ELECTION_ACQUIRE);
@@ -582,9 +546,8 @@ static void an_old_success_told_late_keeps_the_order(void **state)
 
 /* ---- leading ---- */
 
-static void leading_again_within_a_term_is_seen(void **state)
+static void leading_again_within_a_term_is_seen(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     samples(1, 1, A, 1, true);
     samples(2, 2, A, 1, false);
@@ -592,9 +555,8 @@ static void leading_again_within_a_term_is_seen(void **state)
     assert_broken(CHECK_LEADING);
 }
 
-static void calls_that_overlap_may_answer_in_any_order(void **state)
+static void calls_that_overlap_may_answer_in_any_order(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     samples(2, 2, A, 1, false);
     samples(1.5, 3, A, 1, true);
@@ -603,9 +565,8 @@ static void calls_that_overlap_may_answer_in_any_order(void **state)
     assert_sound();
 }
 
-static void leading_after_the_lease_is_seen(void **state)
+static void leading_after_the_lease_is_seen(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     samples(14, 14.9, A, 1, true); /* 15 s / 1.01 */
     assert_broken(CHECK_LEADING);
@@ -644,17 +605,15 @@ static void a_stalled_call_is_judged_by_the_lease_of_its_term(void **state)
     assert_broken(CHECK_LEADING);
 }
 
-static void work_promised_beyond_the_lease_is_seen(void **state)
+static void work_promised_beyond_the_lease_is_seen(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     starts(0.2, A, 1, revision, 14.9);
     assert_broken(CHECK_LEADING);
 }
 
-static void a_term_extended_after_its_end_is_seen(void **state)
+static void a_term_extended_after_its_end_is_seen(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     tell(11, (struct fact){ .kind = FACT_EXTENDED, .who = A, .term = 1, .flag = true, .sent = SECONDS(14) });
     assert_broken(CHECK_LEADING);
@@ -662,17 +621,15 @@ static void a_term_extended_after_its_end_is_seen(void **state)
 
 /* ---- needless, liveness ---- */
 
-static void a_record_given_up_for_nothing_is_seen(void **state)
+static void a_record_given_up_for_nothing_is_seen(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     tell(1, (struct fact){ .kind = FACT_STOP, .who = A, .term = 1, .reason = ELECTION_REASON_LOST, .flag = true });
     assert_broken(CHECK_NEEDLESS);
 }
 
-static void a_record_given_up_after_an_edit_is_sound(void **state)
+static void a_record_given_up_after_an_edit_is_sound(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     starts(0.2, A, 1, revision, 14);
     operator_leaves(0.5, (struct record){ .kind = RECORD_ABSENT });
@@ -681,9 +638,8 @@ static void a_record_given_up_after_an_edit_is_sound(void **state)
 }
 
 /* Also by a leader whose work is ending on request: the answer to the restoring write was too late. */
-static void a_record_given_up_while_it_is_restored_is_sound(void **state)
+static void a_record_given_up_while_it_is_restored_is_sound(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     starts(0.2, A, 1, revision, 14);
     tell(0.3, (struct fact){ .kind = FACT_STOP, .who = A, .term = 1, .reason = ELECTION_REASON_CLOSED, .flag = true });
@@ -693,9 +649,8 @@ static void a_record_given_up_while_it_is_restored_is_sound(void **state)
     assert_sound();
 }
 
-static void a_healed_world_without_a_leader_is_seen(void **state)
+static void a_healed_world_without_a_leader_is_seen(void **)
 {
-    (void)state;
     tell(10, (struct fact){ .kind = FACT_HEALED, .who = SIM_NOBODY, .sent = SECONDS(40) });
     tell(50, (struct fact){ .kind = FACT_END, .who = SIM_NOBODY });
     assert_broken(CHECK_LIVENESS);
@@ -718,9 +673,8 @@ static void a_leader_too_late_or_lost_again_is_seen(void **state)
     assert_broken(CHECK_LIVENESS);
 }
 
-static void a_leader_in_time_is_sound(void **state)
+static void a_leader_in_time_is_sound(void **)
 {
-    (void)state;
     tell(10, (struct fact){ .kind = FACT_HEALED, .who = SIM_NOBODY, .sent = SECONDS(40) });
     writes(20, 20.1, A, ELECTION_ACQUIRE);
     starts(20.2, A, 1, revision, 30);
@@ -789,9 +743,8 @@ static void a_candidate_waits_until(double end, enum record_kind kind, double fa
     tell(end, (struct fact){ .kind = FACT_TIME, .who = SIM_NOBODY });
 }
 
-static void only_an_empty_lease_after_a_fault_allows_the_lengthened_wait(void **state)
+static void only_an_empty_lease_after_a_fault_allows_the_lengthened_wait(void **)
 {
-    (void)state;
     a_candidate_waits_until(44, RECORD_EMPTIED, 20);
     assert_sound();
     a_candidate_waits_until(46, RECORD_EMPTIED, 20);
@@ -809,7 +762,7 @@ static void an_heir_waits_after_an_edit(double withdraws_at, enum record_kind fi
     const uint64_t seat = 0xc0000;
     const struct fact reseated = { .kind = FACT_RESEATED, .who = c, .nonce = seat + 1 };
     const struct record_version version = { .resource_version = 11, .author = RECORD_BY_LEASEHOLD };
-    const struct record before = { 0 };
+    const struct record before = {};
     setup(NULL);
     tell(0, (struct fact){ .kind = FACT_GONE, .who = B });
     tell(0, (struct fact){ .kind = FACT_PROCESS, .who = c, .identity = "c", .lease_ns = SECONDS(15) });
@@ -830,9 +783,8 @@ static void an_heir_waits_after_an_edit(double withdraws_at, enum record_kind fi
     tell(200, (struct fact){ .kind = FACT_TIME, .who = SIM_NOBODY });
 }
 
-static void only_a_deleted_record_with_a_withdrawn_seat_excuses_its_heir(void **state)
+static void only_a_deleted_record_with_a_withdrawn_seat_excuses_its_heir(void **)
 {
-    (void)state;
     an_heir_waits_after_an_edit(2, RECORD_ABSENT);
     assert_sound();
     assert_int_equal(judge.counts.long_gaps[GAP_FORMER_HEIRS], 1);
@@ -847,7 +799,7 @@ static void an_heir_ends_before_a_late_write(bool after_an_edit)
 {
     const int c = 2;
     const uint64_t seat = 0xc0000;
-    const struct record before = { 0 };
+    const struct record before = {};
     struct record led = held("a", SECONDS(1));
     struct fact write = { .kind = FACT_APPLIED, .who = A, .before = &before, .after = &led, .version.author = RECORD_BY_LEASEHOLD };
     setup(NULL);
@@ -873,9 +825,8 @@ static void an_heir_ends_before_a_late_write(bool after_an_edit)
     tell(200, (struct fact){ .kind = FACT_TIME, .who = SIM_NOBODY });
 }
 
-static void an_heir_cannot_withdraw_from_a_record_without_a_holder(void **state)
+static void an_heir_cannot_withdraw_from_a_record_without_a_holder(void **)
 {
-    (void)state;
     an_heir_ends_before_a_late_write(true);
     assert_sound();
     assert_int_equal(judge.counts.long_gaps[GAP_UNHEARD], 1);
@@ -902,9 +853,8 @@ static void two_terms_store(void)
     assert_sound();
 }
 
-static void a_late_write_refused_is_sound(void **state)
+static void a_late_write_refused_is_sound(void **)
 {
-    (void)state;
     two_terms_store();
     stores(16, A, 1, revision - 1, false);
     stores(17, B, 1, revision, true);
@@ -913,25 +863,22 @@ static void a_late_write_refused_is_sound(void **state)
     assert_int_equal(judge.counts.refused, 1);
 }
 
-static void a_late_write_taken_is_seen(void **state)
+static void a_late_write_taken_is_seen(void **)
 {
-    (void)state;
     two_terms_store();
     stores(16, A, 1, revision - 1, true);
     assert_broken(CHECK_FENCED);
 }
 
-static void the_latest_term_locked_out_is_seen(void **state)
+static void the_latest_term_locked_out_is_seen(void **)
 {
-    (void)state;
     two_terms_store();
     stores(16, B, 1, revision, false);
     assert_broken(CHECK_FENCED);
 }
 
-static void an_overlap_beyond_rho_is_left_to_the_token(void **state)
+static void an_overlap_beyond_rho_is_left_to_the_token(void **)
 {
-    (void)state;
     tell(0, (struct fact){ .kind = FACT_ADRIFT, .who = B, .flag = true });
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     sees(0.2, B);
@@ -964,9 +911,8 @@ static void hears(double at, double decided, int who, const char *leader)
     tell(at, (struct fact){ .kind = FACT_TOLD, .who = who, .decided = SECONDS(decided), .identity = leader });
 }
 
-static void terms_told_in_order_are_sound(void **state)
+static void terms_told_in_order_are_sound(void **)
 {
-    (void)state;
     tells(1, FACT_STARTED, A, 1, ELECTION_REASON_NONE);
     tells(2, FACT_EXTENDED, A, 1, ELECTION_REASON_NONE);
     tells(3, FACT_STOP, A, 1, ELECTION_REASON_RESIGNED);
@@ -977,32 +923,28 @@ static void terms_told_in_order_are_sound(void **state)
     assert_sound();
 }
 
-static void a_term_left_out_is_seen(void **state)
+static void a_term_left_out_is_seen(void **)
 {
-    (void)state;
     tells(1, FACT_STARTED, A, 2, ELECTION_REASON_NONE);
     assert_broken(CHECK_LISTENER);
 }
 
-static void a_start_before_the_end_is_seen(void **state)
+static void a_start_before_the_end_is_seen(void **)
 {
-    (void)state;
     tells(1, FACT_STARTED, A, 1, ELECTION_REASON_NONE);
     tells(2, FACT_STARTED, A, 2, ELECTION_REASON_NONE);
     assert_broken(CHECK_LISTENER);
 }
 
-static void a_stop_left_out_is_seen(void **state)
+static void a_stop_left_out_is_seen(void **)
 {
-    (void)state;
     tells(1, FACT_STARTED, A, 1, ELECTION_REASON_NONE);
     tells(2, FACT_STOPPED, A, 1, ELECTION_REASON_RENEW_DEADLINE);
     assert_broken(CHECK_LISTENER);
 }
 
-static void news_of_before_is_seen(void **state)
+static void news_of_before_is_seen(void **)
 {
-    (void)state;
     hears(2, 1.5, B, "a");
     hears(3, 1.4, B, NULL);
     assert_broken(CHECK_LISTENER);
@@ -1015,27 +957,24 @@ static void healed_and_over(double at)
     tell(at, (struct fact){ .kind = FACT_END, .who = SIM_NOBODY });
 }
 
-static void who_was_not_told_of_the_leader_is_seen(void **state)
+static void who_was_not_told_of_the_leader_is_seen(void **)
 {
-    (void)state;
     hears(0, 0, B, "");
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     healed_and_over(16);
     assert_broken(CHECK_LISTENER);
 }
 
-static void a_lease_is_time_enough_to_be_told(void **state)
+static void a_lease_is_time_enough_to_be_told(void **)
 {
-    (void)state;
     hears(0, 0, B, "");
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     healed_and_over(15);
     assert_sound();
 }
 
-static void mistakes_of_a_foreign_elector_are_only_counted(void **state)
+static void mistakes_of_a_foreign_elector_are_only_counted(void **)
 {
-    (void)state;
     tell(0, (struct fact){ .kind = FACT_PROCESS, .who = 2, .identity = "go", .lease_ns = SECONDS(15), .foreign = true });
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     works(0.2, A, 1, true);
@@ -1061,24 +1000,21 @@ static void other_elector_takes_it(double at, int64_t recorded_ms, struct fact e
     writes(at, at + 0.1, OTHER, ELECTION_ACQUIRE);
 }
 
-static void an_elector_that_does_not_wait_for_the_record_is_excused(void **state)
+static void an_elector_that_does_not_wait_for_the_record_is_excused(void **)
 {
-    (void)state;
     other_elector_takes_it(8, 15000, (struct fact){ .lease_ns = SECONDS(15) });
     assert_sound();
     assert_int_equal(judge.counts.excused[LIMIT_OTHER_ELECTOR], 1);
 }
 
-static void an_elector_that_waits_for_the_record_is_no_excuse(void **state)
+static void an_elector_that_waits_for_the_record_is_no_excuse(void **)
 {
-    (void)state;
     other_elector_takes_it(8, 7500, (struct fact){ .lease_ns = SECONDS(15) });
     assert_broken(CHECK_REPLACE);
 }
 
-static void an_elector_that_reads_true_stamps_is_no_excuse(void **state)
+static void an_elector_that_reads_true_stamps_is_no_excuse(void **)
 {
-    (void)state;
     other_elector_takes_it(8, 15000, (struct fact){ .lease_ns = SECONDS(15), .flag = true });
     assert_broken(CHECK_REPLACE);
 }
@@ -1104,24 +1040,21 @@ static void elector_with_wrong_clock_takes_it(int64_t error_ns)
                 .kind = FACT_APPLIED, .who = OTHER, .sent = SECONDS(8), .before = &ours, .after = &theirs, .wall_error_ns = error_ns });
 }
 
-static void an_elector_whose_clock_is_ahead_of_the_holders_is_excused(void **state)
+static void an_elector_whose_clock_is_ahead_of_the_holders_is_excused(void **)
 {
-    (void)state;
     elector_with_wrong_clock_takes_it(SECONDS(3608));
     assert_sound();
     assert_int_equal(judge.counts.excused[LIMIT_OTHER_ELECTOR], 1);
 }
 
-static void an_elector_whose_clock_agrees_with_the_holders_is_no_excuse(void **state)
+static void an_elector_whose_clock_agrees_with_the_holders_is_no_excuse(void **)
 {
-    (void)state;
     elector_with_wrong_clock_takes_it(SECONDS(3600));
     assert_broken(CHECK_REPLACE);
 }
 
-static void a_clock_excuses_only_as_much_as_it_is_ahead(void **state)
+static void a_clock_excuses_only_as_much_as_it_is_ahead(void **)
 {
-    (void)state;
     elector_with_wrong_clock_takes_it(SECONDS(3606));
     assert_broken(CHECK_REPLACE);
 }
@@ -1136,9 +1069,8 @@ static void other_elector_finds_an_edit(double stamp)
     writes(8, 8.1, OTHER, ELECTION_ACQUIRE);
 }
 
-static void an_edit_that_leaves_the_record_excuses_no_elector(void **state)
+static void an_edit_that_leaves_the_record_excuses_no_elector(void **)
 {
-    (void)state;
     other_elector_finds_an_edit(0.01);
     assert_sound();
     other_elector_finds_an_edit(0.1);
@@ -1155,9 +1087,8 @@ static void a_wrong_clock_takes_it(bool is_fast)
     writes(12, 12.1, B, ELECTION_ACQUIRE);
 }
 
-static void only_a_fast_clock_excuses_an_early_write(void **state)
+static void only_a_fast_clock_excuses_an_early_write(void **)
 {
-    (void)state;
     a_wrong_clock_takes_it(true);
     assert_sound();
     a_wrong_clock_takes_it(false);
@@ -1176,17 +1107,15 @@ static void client_go_misses_a_renewal(double sent)
     writes(15.1, 15.2, OTHER, ELECTION_ACQUIRE);
 }
 
-static void an_invisible_renewal_within_a_second_is_excused(void **state)
+static void an_invisible_renewal_within_a_second_is_excused(void **)
 {
-    (void)state;
     client_go_misses_a_renewal(1.010);
     assert_sound();
     assert_int_equal(judge.counts.excused[LIMIT_OTHER_ELECTOR], 1);
 }
 
-static void an_invisible_renewal_after_a_second_is_no_excuse(void **state)
+static void an_invisible_renewal_after_a_second_is_no_excuse(void **)
 {
-    (void)state;
     client_go_misses_a_renewal(1.011);
     assert_broken(CHECK_REPLACE);
 }
@@ -1207,17 +1136,15 @@ static void a_newcomer_meets_a_late_worker(bool term_goes_on)
     works(2.3, B, 1, true);
 }
 
-static void a_late_worker_of_a_running_term_is_excused(void **state)
+static void a_late_worker_of_a_running_term_is_excused(void **)
 {
-    (void)state;
     a_newcomer_meets_a_late_worker(true);
     assert_sound();
     assert_int_equal(judge.counts.overlaps[LIMIT_NEWCOMER], 1);
 }
 
-static void a_late_worker_of_a_lost_term_is_seen(void **state)
+static void a_late_worker_of_a_lost_term_is_seen(void **)
 {
-    (void)state;
     a_newcomer_meets_a_late_worker(false);
     assert_broken(CHECK_EXCLUSIVE);
 }
@@ -1247,9 +1174,8 @@ static void an_answer_after_a_404_does_not_prove_a_restore(void **state)
 }
 
 /* a is killed before it can restore its record or end its term. */
-static void a_late_worker_of_a_killed_leader_is_excused(void **state)
+static void a_late_worker_of_a_killed_leader_is_excused(void **)
 {
-    (void)state;
     writes(0, 0.1, A, ELECTION_ACQUIRE);
     starts(0.2, A, 1, revision, 14);
     operator_leaves(1, (struct record){ .kind = RECORD_EMPTIED });
@@ -1285,9 +1211,8 @@ static void a_worker_that_wakes_within_its_lease_is_not_charged(void **state)
     assert_non_null(strstr(judge.message, "b (process 1) began"));
 }
 
-static void a_worker_that_wakes_after_its_lease_is_charged(void **state)
+static void a_worker_that_wakes_after_its_lease_is_charged(void **)
 {
-    (void)state;
     wakes_beside_b(16, true);
     assert_broken(CHECK_EXCLUSIVE);
     assert_non_null(strstr(judge.message, "a (process 0) began"));
@@ -1324,16 +1249,14 @@ static int64_t free_after_a_restore(uint64_t previous)
     return witness_testify(&w, SECONDS(100)).free_at;
 }
 
-static void the_long_lease_begins_again_only_after_a_missed_version(void **state)
+static void the_long_lease_begins_again_only_after_a_missed_version(void **)
 {
-    (void)state;
     assert_int_equal(free_after_a_restore(10), SECONDS(3600));
     assert_int_equal(free_after_a_restore(11), SECONDS(3700));
 }
 
-static void a_withdrawal_ends_the_long_lease_unless_it_was_restored(void **state)
+static void a_withdrawal_ends_the_long_lease_unless_it_was_restored(void **)
 {
-    (void)state;
     struct witness renewed = standby(RECORD_BY_LEASEHOLD), restored = standby(BY_OPERATOR);
     witness_withdrawn(&renewed);
     witness_withdrawn(&restored);

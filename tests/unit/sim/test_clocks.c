@@ -11,18 +11,16 @@
 
 #define SECOND INT64_C(1000000000)
 
-static void a_fast_clock_gains_its_rate(void **state)
+static void a_fast_clock_gains_its_rate(void **)
 {
-    (void)state;
     struct clocks c = { .boot_base = 5 * SECOND, .boot_ppm = 10000, .raw_ppm = -10000 };
     leasehold_time t = clocks_read(&c, 100 * SECOND);
     assert_int_equal(t.boot_ns, 106 * SECOND);
     assert_int_equal(t.raw_ns, 99 * SECOND);
 }
 
-static void a_deadline_is_met_at_the_first_instant(void **state)
+static void a_deadline_is_met_at_the_first_instant(void **)
 {
-    (void)state;
     struct prng random = { .state = 3 };
     for (int i = 0; i < 20000; i++) {
         struct clocks c = { .since = prng_range(&random, 0, 1000 * SECOND),
@@ -39,9 +37,8 @@ static void a_deadline_is_met_at_the_first_instant(void **state)
     assert_int_equal(clocks_when_boot(&c, 7, LEASEHOLD_NEVER), LEASEHOLD_NEVER);
 }
 
-static void raw_stands_still_asleep_and_boottime_does_not(void **state)
+static void raw_stands_still_asleep_and_boottime_does_not(void **)
 {
-    (void)state;
     struct clocks c = { .boot_base = SECOND };
     clocks_change(&c, 10 * SECOND, 0, 0, true);
     clocks_change(&c, 70 * SECOND, 0, 0, false);
@@ -50,9 +47,8 @@ static void raw_stands_still_asleep_and_boottime_does_not(void **state)
     assert_int_equal(t.raw_ns, 11 * SECOND);
 }
 
-static void a_change_of_rate_keeps_the_reading(void **state)
+static void a_change_of_rate_keeps_the_reading(void **)
 {
-    (void)state;
     struct clocks c = { .boot_ppm = 10000 };
     leasehold_time before = clocks_read(&c, 12345678901);
     clocks_change(&c, 12345678901, -10000, 0, false);
@@ -60,9 +56,8 @@ static void a_change_of_rate_keeps_the_reading(void **state)
     assert_int_equal(clocks_read(&c, 12345678901).raw_ns, before.raw_ns);
 }
 
-static void the_queue_gives_the_earliest_and_of_one_instant_the_first(void **state)
+static void the_queue_gives_the_earliest_and_of_one_instant_the_first(void **)
 {
-    (void)state;
     static struct queue queue;
     struct prng random = { .state = 9 };
     for (int i = 0; i < 5000; i++)
@@ -76,9 +71,8 @@ static void the_queue_gives_the_earliest_and_of_one_instant_the_first(void **sta
     assert_false(queue_pop(&queue, &item));
 }
 
-static void draws_stay_within_their_bounds(void **state)
+static void draws_stay_within_their_bounds(void **)
 {
-    (void)state;
     struct prng random = { .state = 1 };
     int64_t least = INT64_MAX, most = 0;
     for (int i = 0; i < 100000; i++) {

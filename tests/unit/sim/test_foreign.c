@@ -60,15 +60,13 @@ static void take_over_from_each_other(enum elector kind)
     free(w);
 }
 
-static void ours_and_client_go_take_over_from_each_other(void **state)
+static void ours_and_client_go_take_over_from_each_other(void **)
 {
-    (void)state;
     take_over_from_each_other(ELECTOR_CLIENT_GO);
 }
 
-static void ours_and_fabric8_take_over_from_each_other(void **state)
+static void ours_and_fabric8_take_over_from_each_other(void **)
 {
-    (void)state;
     take_over_from_each_other(ELECTOR_FABRIC8);
 }
 

@@ -105,26 +105,23 @@ static void fails(int at_s)
 
 /* ---- the bound ---- */
 
-static void an_heir_has_two_leases(void **state)
+static void an_heir_has_two_leases(void **)
 {
-    (void)state;
     begin_with_a_dead_leader();
     passes(31, GAP_NONE);
     fails(32);
 }
 
-static void a_release_leaves_one_lease(void **state)
+static void a_release_leaves_one_lease(void **)
 {
-    (void)state;
     begin_with(15, 15, RECORD_BY_LEASEHOLD);
     changes(2, FACT_APPLIED, LEADER, (struct record){ .kind = RECORD_EMPTIED, .mark = { .present = true, .released = true } });
     passes(17, GAP_NONE);
     fails(18);
 }
 
-static void the_lease_for_a_slow_server_counts_only_if_it_is_recorded(void **state)
+static void the_lease_for_a_slow_server_counts_only_if_it_is_recorded(void **)
 {
-    (void)state;
     begin_with(5, 15, RECORD_BY_LEASEHOLD);
     passes(31, GAP_NONE);
     fails(32);
@@ -132,9 +129,8 @@ static void the_lease_for_a_slow_server_counts_only_if_it_is_recorded(void **sta
     fails(12);
 }
 
-static void an_edit_adds_30_s_to_one_lease(void **state)
+static void an_edit_adds_30_s_to_one_lease(void **)
 {
-    (void)state;
     begin_with_a_dead_leader();
     operator_leaves(6, RECORD_EMPTIED);
     passes(51, GAP_NONE);
@@ -142,9 +138,8 @@ static void an_edit_adds_30_s_to_one_lease(void **state)
 }
 
 /* The standby meets an edit after a fault. Then another candidate leads, and releases. */
-static void a_lengthened_wait_for_an_edit_ends_after_15_s_and_a_lease(void **state)
+static void a_lengthened_wait_for_an_edit_ends_after_15_s_and_a_lease(void **)
 {
-    (void)state;
     begin_with(5, 5, RECORD_BY_LEASEHOLD);
     happens(2, FACT_GONE, HEIR);
     changes(2, FACT_APPLIED, LEADER, (struct record){ .kind = RECORD_EMPTIED, .mark = { .present = true, .released = true } });
@@ -157,9 +152,8 @@ static void a_lengthened_wait_for_an_edit_ends_after_15_s_and_a_lease(void **sta
     fails(31);
 }
 
-static void a_conflict_on_a_record_without_a_time_begins_the_wait_once(void **state)
+static void a_conflict_on_a_record_without_a_time_begins_the_wait_once(void **)
 {
-    (void)state;
     begin_with(15, 15, RECORD_WITHOUT_TIME);
     happens(2, FACT_GONE, LEADER);
     happens(2, FACT_GONE, STANDBY);
@@ -170,18 +164,16 @@ static void a_conflict_on_a_record_without_a_time_begins_the_wait_once(void **st
 
 /* ---- the exceptions ---- */
 
-static void cut_off_ends_a_lease_after_the_fault(void **state)
+static void cut_off_ends_a_lease_after_the_fault(void **)
 {
-    (void)state;
     begin_with_a_dead_leader();
     is_hindered(HEIR, 2, 100);
     passes(145, GAP_CUT_OFF);
     fails(146);
 }
 
-static void destroyed_ends_with_a_local_lock(void **state)
+static void destroyed_ends_with_a_local_lock(void **)
 {
-    (void)state;
     begin_with_a_dead_leader();
     happens(2, FACT_GONE, HEIR);
     passes(100, GAP_DESTROYED);
@@ -196,9 +188,8 @@ static void heir_closes(void)
     happens(4, FACT_GONE, HEIR);
 }
 
-static void unheard_needs_a_fault_while_the_heir_closes(void **state)
+static void unheard_needs_a_fault_while_the_heir_closes(void **)
 {
-    (void)state;
     begin_with_a_dead_leader();
     is_hindered(HEIR, 3, 10);
     heir_closes();
@@ -211,9 +202,8 @@ static void unheard_needs_a_fault_while_the_heir_closes(void **state)
     fails(35);
 }
 
-static void no_authors_does_not_excuse_a_living_heir(void **state)
+static void no_authors_does_not_excuse_a_living_heir(void **)
 {
-    (void)state;
     begin_with(15, 15, 0);
     happens(2, FACT_GONE, LEADER);
     heir_closes();
@@ -224,9 +214,8 @@ static void no_authors_does_not_excuse_a_living_heir(void **state)
     fails(32);
 }
 
-static void no_authors_ends_when_a_leader_writes_with_an_author(void **state)
+static void no_authors_ends_when_a_leader_writes_with_an_author(void **)
 {
-    (void)state;
     begin_with(15, 15, 0);
     version.resource_version++;
     sees(10, HEIR);
@@ -248,9 +237,8 @@ static void leader_renews_and_dies(int at_s, int writes)
     happens(at_s + writes, FACT_GONE, LEADER);
 }
 
-static void edited_ends_after_two_writes_of_a_leader(void **state)
+static void edited_ends_after_two_writes_of_a_leader(void **)
 {
-    (void)state;
     for (int writes = 1; writes <= 2; writes++) {
         begin_with(15, 15, RECORD_BY_LEASEHOLD);
         is_hindered(LEADER, 2, 7);
@@ -265,9 +253,8 @@ static void edited_ends_after_two_writes_of_a_leader(void **state)
     }
 }
 
-static void restored_ends_after_two_writes_of_a_leader(void **state)
+static void restored_ends_after_two_writes_of_a_leader(void **)
 {
-    (void)state;
     begin_with(15, 15, RECORD_BY_LEASEHOLD);
     strcpy(version.uid, "two");
     changes(6, FACT_OPERATED, SIM_NOBODY, led(1, 15));
@@ -276,17 +263,15 @@ static void restored_ends_after_two_writes_of_a_leader(void **state)
     fails(147);
 }
 
-static void restored_does_not_excuse_an_evident_backup(void **state)
+static void restored_does_not_excuse_an_evident_backup(void **)
 {
-    (void)state;
     begin_with_a_dead_leader();
     changes(6, FACT_OPERATED, SIM_NOBODY, led(0, 15));
     fails(52);
 }
 
-static void no_lease_ends_when_the_lease_is_created(void **state)
+static void no_lease_ends_when_the_lease_is_created(void **)
 {
-    (void)state;
     begin_with_a_dead_leader();
     operator_leaves(6, RECORD_ABSENT);
     passes(100, GAP_NO_LEASE);

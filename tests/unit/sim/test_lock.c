@@ -85,9 +85,8 @@ static void edits(enum lock_edit edit, struct prng *random)
         look();
 }
 
-static int setup(void **state)
+static int setup(void **)
 {
-    (void)state;
     wall_us = INT64_C(1780000000000000);
     assert_int_equal(lock_open(&values, false, 1), 0);
     assert_int_equal(lock_open(&stored, true, 1), 0);
@@ -95,9 +94,8 @@ static int setup(void **state)
     return 0;
 }
 
-static int teardown(void **state)
+static int teardown(void **)
 {
-    (void)state;
     lock_object_drop(object);
     object = NULL;
     lock_close(&values);
@@ -105,9 +103,8 @@ static int teardown(void **state)
     return 0;
 }
 
-static void a_write_is_made_only_on_what_was_seen(void **state)
+static void a_write_is_made_only_on_what_was_seen(void **)
 {
-    (void)state;
     assert_int_equal(writes(ELECTION_ACQUIRE, true, "a"), 201);
     assert_int_equal(writes(ELECTION_ACQUIRE, true, "a"), 409); /* a second POST */
     look();
@@ -122,9 +119,8 @@ static void a_write_is_made_only_on_what_was_seen(void **state)
     assert_int_equal(writes(ELECTION_RENEW, true, "a"), 409); /* nothing is made anew by it */
 }
 
-static void a_mark_outlives_other_electors(void **state)
+static void a_mark_outlives_other_electors(void **)
 {
-    (void)state;
     writes(ELECTION_ACQUIRE, true, "a");
     look();
     assert_true(stored.record.mark.names_holder);
@@ -136,9 +132,8 @@ static void a_mark_outlives_other_electors(void **state)
     assert_true(stored.record.mark.names_holder);
 }
 
-static void the_author_is_who_changed_the_renew_time(void **state)
+static void the_author_is_who_changed_the_renew_time(void **)
 {
-    (void)state;
     struct prng random = { 1 };
     values.authors = true;
     writes(ELECTION_ACQUIRE, true, "a");
@@ -155,11 +150,10 @@ static void the_author_is_who_changed_the_renew_time(void **state)
     assert_int_equal(values.version.author, RECORD_WITHOUT_TIME);
 }
 
-static void an_old_record_is_put_back(void **state)
+static void an_old_record_is_put_back(void **)
 {
-    (void)state;
     struct prng random = { 1 };
-    struct lock_kept none[LOCK_KEPT_MAX] = { 0 };
+    struct lock_kept none[LOCK_KEPT_MAX] = {};
     assert_null(lock_kept_pick(none, 0, "a", &random));
     assert_false(lock_edit(&stored, LOCK_RESTORE, "a", &random, wall_us));
     writes(ELECTION_ACQUIRE, true, "a");
@@ -176,9 +170,8 @@ static void an_old_record_is_put_back(void **state)
     assert_string_equal(stored.record.holder, "b");
 }
 
-static void both_depths_agree_on_any_history(void **state)
+static void both_depths_agree_on_any_history(void **)
 {
-    (void)state;
     /* What the server would refuse is tried with values only. */
     static const enum lock_edit kinds[] = { LOCK_DELETE,  LOCK_EMPTY,   LOCK_WIPE,     LOCK_CLEAR,       LOCK_DURATION, LOCK_LONGER,
                                             LOCK_UNMARK,  LOCK_GHOST,   LOCK_RECREATE, LOCK_NO_DURATION, LOCK_TOUCH,    LOCK_LABEL,

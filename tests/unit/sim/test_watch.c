@@ -28,10 +28,9 @@ static void note_and_arrive(struct world *w, uint32_t parcel)
     driver_core.arrive(w, parcel);
 }
 
-static void a_watch_that_begins_with_an_old_state_catches_up(void **state)
+static void a_watch_that_begins_with_an_old_state_catches_up(void **)
 {
-    (void)state;
-    struct seen seen = { 0 };
+    struct seen seen = {};
     struct driver driver = driver_core;
     struct setup setup = world_setup(DEPTH_CORE, LEASE, LEASE / 5 * 3, 2 * SIM_S);
     struct world *w = calloc(1, sizeof *w);
@@ -47,7 +46,7 @@ static void a_watch_that_begins_with_an_old_state_catches_up(void **state)
     uint64_t newest = w->history[w->history_count - 1].version.resource_version;
     int old_beginnings = 0;
     for (int i = 0; i < OPENINGS; i++) {
-        seen = (struct seen){ 0 };
+        seen = (struct seen){};
         core_watch_break(w, process, 0);
         assert_int_equal(world_play(w, w->now + 10 * SIM_S), 0);
         assert_int_equal(seen.last, newest);

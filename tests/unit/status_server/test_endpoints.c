@@ -92,9 +92,8 @@ static const char *without_start_time(char *text)
     return text;
 }
 
-static void programs_get_the_same_metrics(void **state)
+static void programs_get_the_same_metrics(void **)
 {
-    (void)state;
     static char text[1 << 16];
     struct script *w = script_open("statistics", "yes");
     leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
@@ -110,9 +109,8 @@ static void programs_get_the_same_metrics(void **state)
     script_close(w);
 }
 
-static void answers_follow_the_election(void **state)
+static void answers_follow_the_election(void **)
 {
-    (void)state;
     struct script *w = script_open("statistics", "yes");
     leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     struct status_server *p = serve(g);
@@ -144,9 +142,8 @@ static void answers_follow_the_election(void **state)
     script_close(w);
 }
 
-static void a_renewed_stop_is_not_leading(void **state)
+static void a_renewed_stop_is_not_leading(void **)
 {
-    (void)state;
     struct script *w = script_open("statistics", "yes");
     leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     struct status_server *p = serve(g);
@@ -167,9 +164,8 @@ static void a_renewed_stop_is_not_leading(void **state)
     script_close(w);
 }
 
-static void a_metric_shows_failing_requests_until_one_is_answered(void **state)
+static void a_metric_shows_failing_requests_until_one_is_answered(void **)
 {
-    (void)state;
     struct script *w = script_open("statistics", "no");
     leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     struct status_server *p = serve(g);
@@ -199,9 +195,8 @@ static bool counts_as_probe(struct status_server *p, const char *path, const cha
     return status_server_probed_ns(p) > before_ns;
 }
 
-static void only_probes_show_that_the_kubelet_runs(void **state)
+static void only_probes_show_that_the_kubelet_runs(void **)
 {
-    (void)state;
     struct script *w = script_open("statistics", "yes");
     leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     struct status_server *p = serve(g);
@@ -219,9 +214,8 @@ static void only_probes_show_that_the_kubelet_runs(void **state)
     script_close(w);
 }
 
-static void what_a_restart_cures_is_shown(void **state)
+static void what_a_restart_cures_is_shown(void **)
 {
-    (void)state;
     int one = 0, two = 0;
     struct script *w = script_open(NULL, NULL);
     leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
@@ -238,9 +232,8 @@ static void what_a_restart_cures_is_shown(void **state)
     script_close(w);
 }
 
-static void only_get_and_head(void **state)
+static void only_get_and_head(void **)
 {
-    (void)state;
     struct script *w = script_open(NULL, NULL);
     leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     struct status_server *p = serve(g);
@@ -269,9 +262,8 @@ static void disturb_until_readable(int fd)
     }
 }
 
-static void a_loop_that_does_not_turn_is_not_alive(void **state)
+static void a_loop_that_does_not_turn_is_not_alive(void **)
 {
-    (void)state;
     struct script *w = script_open(NULL, NULL);
     leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     struct status_server *p = serve(g);
@@ -291,9 +283,8 @@ static void a_loop_that_does_not_turn_is_not_alive(void **state)
     script_close(w);
 }
 
-static void events_begin_with_the_present(void **state)
+static void events_begin_with_the_present(void **)
 {
-    (void)state;
     struct script *w = script_open(NULL, NULL);
     leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     script_lead(w);
@@ -317,9 +308,8 @@ static void events_begin_with_the_present(void **state)
     script_close(w);
 }
 
-static void a_reader_that_takes_nothing_is_cut(void **state)
+static void a_reader_that_takes_nothing_is_cut(void **)
 {
-    (void)state;
     struct script *w = script_open(NULL, NULL);
     leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     struct status_server *p = serve(g);
@@ -344,9 +334,8 @@ static void a_reader_that_takes_nothing_is_cut(void **state)
 }
 
 /* A kubelet that is refused restarts the Pod, whoever else is connected. */
-static void probes_get_through_beside_readers_and_idlers(void **state)
+static void probes_get_through_beside_readers_and_idlers(void **)
 {
-    (void)state;
     struct script *w = script_open(NULL, NULL);
     leasehold_group *g = script_group(w, "g", LEASEHOLD_CANDIDATE);
     struct status_server *p = serve(g);

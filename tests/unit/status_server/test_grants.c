@@ -9,9 +9,8 @@
 
 #define STOP_TIMEOUT 4
 
-static void a_promise_is_for_the_whole_step_or_none(void **state)
+static void a_promise_is_for_the_whole_step_or_none(void **)
 {
-    (void)state;
     struct grants p = GRANTS_NEW(STOP_TIMEOUT);
     assert_int_equal(grants_give(&p, 100, GRANTS_STEP), 0); /* no term yet */
     grants_begin(&p, 114);
@@ -25,9 +24,8 @@ static void a_promise_is_for_the_whole_step_or_none(void **state)
     assert_int_equal(grants_give(&p, 105, INT64_MAX), 0);
 }
 
-static void the_lease_is_held_until_the_last_promise_is_over(void **state)
+static void the_lease_is_held_until_the_last_promise_is_over(void **)
 {
-    (void)state;
     struct grants p = GRANTS_NEW(STOP_TIMEOUT);
     grants_begin(&p, 114);
     assert_int_equal(grants_end(&p, 101), 0); /* nobody has asked */
@@ -41,9 +39,8 @@ static void the_lease_is_held_until_the_last_promise_is_over(void **state)
     assert_int_equal(grants_end(&p, 115), 117);
 }
 
-static void a_listener_has_one_step_after_it_learns_of_the_end(void **state)
+static void a_listener_has_one_step_after_it_learns_of_the_end(void **)
 {
-    (void)state;
     struct grants p = GRANTS_NEW(STOP_TIMEOUT);
     grants_listen(&p);
     grants_begin(&p, 114);
@@ -52,9 +49,8 @@ static void a_listener_has_one_step_after_it_learns_of_the_end(void **state)
     assert_int_equal(grants_end(&p, 113), 114); /* after that time the lease may be another's */
 }
 
-static void a_listener_that_leaves_may_finish_its_step(void **state)
+static void a_listener_that_leaves_may_finish_its_step(void **)
 {
-    (void)state;
     struct grants p = GRANTS_NEW(STOP_TIMEOUT);
     grants_begin(&p, 114);
     grants_listen(&p);
@@ -68,9 +64,8 @@ static void a_listener_that_leaves_may_finish_its_step(void **state)
     assert_int_equal(grants_end(&p, 124), 125);
 }
 
-static void the_lease_is_held_for_the_grants_of_a_killed_process(void **state)
+static void the_lease_is_held_for_the_grants_of_a_killed_process(void **)
 {
-    (void)state;
     struct grants p = GRANTS_NEW(STOP_TIMEOUT);
     grants_inherit(&p, 115);
     grants_begin(&p, 114);

@@ -25,9 +25,8 @@ static void is(json_t *got, const char *wanted)
 static const char owned[] = "{\"kind\":\"Lease\",\"metadata\":{\"name\":\"x\",\"uid\":\"u\",\"labels\":{\"a\":\"1\",\"b\":\"2\"},"
                             "\"finalizers\":[\"f\"],\"ownerReferences\":[{\"uid\":\"o\",\"name\":\"n\"}]},\"spec\":{}}";
 
-static void the_fields_of_an_object(void **state)
+static void the_fields_of_an_object(void **)
 {
-    (void)state;
     json_t *object = parse(owned), *other = parse("{\"metadata\":{\"labels\":{\"a\":\"1\",\"b\":\"3\"},\"finalizers\":[\"f\",\"g\"]}}");
     is(store_fields(&schema_lease, object), "{'f:metadata':{'f:labels':{'f:a':{},'f:b':{}},'f:finalizers':{'v:\\'f\\'':{}},"
                                             "'f:ownerReferences':{'k:{\\'uid\\':\\'o\\'}':{}}},'f:spec':{}}");
@@ -43,13 +42,12 @@ static void the_fields_of_an_object(void **state)
 }
 
 /* A set has one form, or the laws of sets would not hold: an item that has nothing in it is a field as any other. */
-static void an_item_without_members_is_a_field(void **state)
+static void an_item_without_members_is_a_field(void **)
 {
     static const char fields[] = "{'f:spec':{'f:containers':{'k:{\\'name\\':null}':{}},"
                                  "'f:volumes':{'k:{\\'name\\':\\'v\\'}':{'.':{},'f:name':{}}}}}";
     json_t *object = parse("{\"spec\":{\"containers\":[{},{\"name\":null}],\"volumes\":[{\"name\":\"v\"}]}}");
     json_t *a = store_fields(&schema_pod, object), *nothing = parse("{}");
-    (void)state;
     is(store_fields_union(a, nothing), fields);
     is(store_fields_union(nothing, a), fields);
     is(store_fields_minus(a, nothing), fields);
@@ -60,9 +58,8 @@ static void an_item_without_members_is_a_field(void **state)
     json_decref(object);
 }
 
-static void sets_of_fields(void **state)
+static void sets_of_fields(void **)
 {
-    (void)state;
     static const char *const table[][5] = {
         /* a, b, in one, in a alone, in both */
         { "{}", "{}", "{}", "{}", "{}" },
@@ -89,9 +86,8 @@ static void sets_of_fields(void **state)
     }
 }
 
-static void fields_by_name(void **state)
+static void fields_by_name(void **)
 {
-    (void)state;
     json_t *object = parse(owned), *fields = store_fields(&schema_lease, object);
     is(store_fields_names(fields, 2), "['.metadata.labels.a','.metadata.labels.b']");
     is(store_fields_names(fields, 99),
@@ -100,9 +96,8 @@ static void fields_by_name(void **state)
     json_decref(object);
 }
 
-static void objects_by_their_fields(void **state)
+static void objects_by_their_fields(void **)
 {
-    (void)state;
     json_t *object = parse(owned),
            *applied = parse("{\"metadata\":{\"labels\":{\"b\":\"3\"},\"finalizers\":[\"f\",\"g\"]},\"spec\":{\"x\":1}}");
     json_t *merged = store_fields_merge(&schema_lease, object, applied), *fields = store_fields(&schema_lease, applied);

@@ -53,11 +53,10 @@ static void page(struct world *w, struct store_request r, const char *wanted, ch
     snprintf(token, 256, "%s", answer_text(w, "metadata.continue"));
 }
 
-static void pages_of_a_quiet_store(void **state)
+static void pages_of_a_quiet_store(void **)
 {
     struct world w;
     char token[256];
-    (void)state;
     fill(&w);
     page(&w, list_of(4, NULL), "n0 n1 n2 n3", token);
     assert_int_equal(json_integer_value(at(w.answer.body, "metadata.remainingItemCount")), 6);
@@ -86,11 +85,10 @@ static void pages_of_a_quiet_store(void **state)
 }
 
 /* What was changed, deleted and created after the first page is in the others as it was then. */
-static void pages_belong_to_one_moment(void **state)
+static void pages_belong_to_one_moment(void **)
 {
     struct world w;
     char token[256], version[64];
-    (void)state;
     fill(&w);
     page(&w, list_of(3, NULL), "n0 n1 n2", token);
     snprintf(version, sizeof version, "%s", answer_text(&w, "metadata.resourceVersion"));
@@ -122,11 +120,10 @@ static void pages_belong_to_one_moment(void **state)
     world_close(&w);
 }
 
-static void a_forgotten_moment_is_said_to_be(void **state)
+static void a_forgotten_moment_is_said_to_be(void **)
 {
     struct world w;
     char token[256];
-    (void)state;
     fill(&w);
     page(&w, list_of(3, NULL), "n0 n1 n2", token);
     drop(&w, "n4");
@@ -143,7 +140,7 @@ static void a_forgotten_moment_is_said_to_be(void **state)
     world_close(&w);
 }
 
-static void strange_tokens_are_refused(void **state)
+static void strange_tokens_are_refused(void **)
 {
     static const char *const bad[] = { "x",
                                        "/",
@@ -158,7 +155,6 @@ static void strange_tokens_are_refused(void **state)
                                        "99999999999999999999999/default/n1" };
     struct world w;
     char token[2048];
-    (void)state;
     fill(&w);
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
         assert_int_equal(send_request(&w, list_of(1, bad[i]), NULL), 400);

@@ -3,9 +3,8 @@
 
 #include "fake/store/patch.h"
 
-static void merge_patches(void **state)
+static void merge_patches(void **)
 {
-    (void)state;
     static const char *const table[][3] = {
         { "{\"a\":\"b\"}", "{\"a\":\"c\"}", "{\"a\":\"c\"}" },
         { "{\"a\":\"b\"}", "{\"b\":\"c\"}", "{\"a\":\"b\",\"b\":\"c\"}" },
@@ -59,9 +58,8 @@ static void check(const char *document, const char *operations, const char *want
     json_decref(before);
 }
 
-static void json_patches(void **state)
+static void json_patches(void **)
 {
-    (void)state;
     check("{\"a\":1}", "[]", "{\"a\":1}");
     check("{\"a\":1}", "[{\"op\":\"add\",\"path\":\"/b\",\"value\":2}]", "{\"a\":1,\"b\":2}");
     check("{\"a\":[1,3]}", "[{\"op\":\"add\",\"path\":\"/a/1\",\"value\":2}]", "{\"a\":[1,2,3]}");
@@ -96,9 +94,8 @@ static void json_patches(void **state)
 }
 
 /* Copying a document into itself doubles it each time: depth and work stay bounded. */
-static void growth_is_bounded(void **state)
+static void growth_is_bounded(void **)
 {
-    (void)state;
     char text[8192] = "[";
     char path[512] = "/a";
     for (int i = 0; i < 30; i++) {

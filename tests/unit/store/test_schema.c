@@ -24,7 +24,7 @@ static void check_message(const struct schema_message *message)
     }
 }
 
-static void every_message_is_consistent(void **state)
+static void every_message_is_consistent(void **)
 {
     static const struct {
         const char *api_version, *kind;
@@ -38,7 +38,6 @@ static void every_message_is_consistent(void **state)
                   { "authorization.k8s.io/v1", "SelfSubjectAccessReview" },
                   { "authorization.k8s.io/v1", "SelfSubjectRulesReview" },
                   { "authentication.k8s.io/v1", "SelfSubjectReview" } };
-    (void)state;
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
         const struct schema_message *message = schema_find(kinds[i].api_version, kinds[i].kind);
         assert_non_null(message);
@@ -48,9 +47,8 @@ static void every_message_is_consistent(void **state)
     assert_null(schema_find("v1", "Secret"));
 }
 
-static void every_resource_has_the_message_of_its_kind(void **state)
+static void every_resource_has_the_message_of_its_kind(void **)
 {
-    (void)state;
     for (int i = 0; i < STORE_RESOURCES; i++) {
         const struct store_resource_info *info = store_resource_info((enum store_resource)i);
         assert_non_null(schema_find(info->api_version, info->kind));
@@ -58,9 +56,8 @@ static void every_resource_has_the_message_of_its_kind(void **state)
 }
 
 /* Both forms of an Event have the same fields: each of the newer form is stored under a name of v1, with the same type. */
-static void events_have_the_same_fields_in_both_forms(void **state)
+static void events_have_the_same_fields_in_both_forms(void **)
 {
-    (void)state;
     for (const struct schema_field *f = schema_event_k8s.fields; f->name; f++) {
         const struct schema_field *stored = schema_field(&schema_event, f->stored ? f->stored : f->name);
         assert_non_null(stored);
@@ -69,12 +66,11 @@ static void events_have_the_same_fields_in_both_forms(void **state)
     }
 }
 
-static void places_are_named_by_their_path(void **state)
+static void places_are_named_by_their_path(void **)
 {
     char path[SCHEMA_PATH_BYTES], name[2 * SCHEMA_PATH_BYTES];
     struct schema_place whole = { .message = &schema_pod };
     struct schema_place spec = schema_below(&whole, "spec"), containers = schema_below(&spec, "containers");
-    (void)state;
 
     schema_path(&whole, path);
     assert_string_equal(path, "");

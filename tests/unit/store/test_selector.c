@@ -4,7 +4,7 @@
 
 static bool matches(const char *labels, const char *object_labels)
 {
-    struct store_selector selector = { 0 };
+    struct store_selector selector = {};
     char error[512] = "";
     if (store_selector_labels(&selector, labels, error, sizeof error) < 0)
         fail_msg("%s: %s", labels, error);
@@ -17,7 +17,7 @@ static bool matches(const char *labels, const char *object_labels)
 
 static bool parses(const char *labels)
 {
-    struct store_selector selector = { 0 };
+    struct store_selector selector = {};
     char error[512] = "";
     int result = store_selector_labels(&selector, labels, error, sizeof error);
     store_selector_clear(&selector);
@@ -25,9 +25,8 @@ static bool parses(const char *labels)
     return result == 0;
 }
 
-static void labels_match(void **state)
+static void labels_match(void **)
 {
-    (void)state;
     const char *o = "{\"app\":\"web\",\"tier\":\"front\",\"n\":\"5\"}";
     assert_true(matches("", o));
     assert_true(matches("app=web", o));
@@ -49,9 +48,8 @@ static void labels_match(void **state)
     assert_true(matches("example.com/x notin ()", o));
 }
 
-static void broken_selectors_are_sentences(void **state)
+static void broken_selectors_are_sentences(void **)
 {
-    (void)state;
     static const char *const bad[] = {
         ",", "a=b,", "a in b", "a in (b", "a notin", "=b", "a b", "a=b c", "a>x", "!", "a==b==c", "in (a)b"
     };
@@ -74,11 +72,10 @@ static void broken_selectors_are_sentences(void **state)
     free(big);
 }
 
-static void fields_match(void **state)
+static void fields_match(void **)
 {
-    (void)state;
     static const char *const allowed[] = { "status.phase", "spec.hostNetwork", NULL };
-    struct store_selector s = { 0 };
+    struct store_selector s = {};
     char error[512] = "";
     json_t *object =
         json_loads("{\"metadata\":{\"name\":\"a,b\"},\"status\":{\"phase\":\"Running\"},\"spec\":{\"hostNetwork\":true}}", 0, NULL);

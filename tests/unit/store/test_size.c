@@ -69,10 +69,9 @@ static void measure(int count, double took[JOBS])
     world_close(&w);
 }
 
-static void all_at_once_take_as_long_as_in_parts(void **state)
+static void all_at_once_take_as_long_as_in_parts(void **)
 {
-    double parts[JOBS] = { 0 }, whole[JOBS] = { 0 };
-    (void)state;
+    double parts[JOBS] = {}, whole[JOBS] = {};
     for (int i = 0; i < PARTS; i++)
         measure(PART, parts);
     measure(PART * PARTS, whole);
@@ -115,12 +114,11 @@ static char *many_keys(const char *name, int count)
     return text;
 }
 
-static void a_value_weighs_what_it_takes(void **state)
+static void a_value_weighs_what_it_takes(void **)
 {
     char *keys = many_keys("a", 5000), *text = malloc(100000);
     const char *const values[] = { keys, text,
                                    "{\"a\":[1,2.5,true,null,{\"b\":{\"c\":\"some text that is not short\"}}],\"d\":[],\"e\":{}}" };
-    (void)state;
     memset(text, 'x', 100000);
     memcpy(text, "{\"a\":\"", 6);
     strcpy(text + 90000, "\"}");
@@ -141,13 +139,12 @@ static void a_value_weighs_what_it_takes(void **state)
 }
 
 /* ConfigMaps of many small keys, until the store is full; then each is emptied, which leaves its old state in the history. */
-static void the_limit_of_memory_holds(void **state)
+static void the_limit_of_memory_holds(void **)
 {
     enum { KEYS = 50000, LIMIT = 64 << 20 };
     struct world w;
     size_t before = allocated();
     int count = 0, code;
-    (void)state;
     world_open(&w, &(struct store_options){ .bytes_max = LIMIT });
     do {
         char name[16];

@@ -30,9 +30,8 @@ static void check(const struct schema_message *kind, const char *document, const
     json_decref(p);
 }
 
-static void maps_merge_and_other_lists_are_replaced(void **state)
+static void maps_merge_and_other_lists_are_replaced(void **)
 {
-    (void)state;
     check(&schema_lease, "{\"spec\":{\"a\":1,\"b\":2}}", "{\"spec\":{\"a\":3,\"b\":null,\"c\":4}}", "{\"spec\":{\"a\":3,\"c\":4}}", NULL);
     check(&schema_pod, "{\"spec\":{\"tolerations\":[{\"key\":\"a\"}]}}", "{\"spec\":{\"tolerations\":[{\"key\":\"b\"}]}}",
           "{\"spec\":{\"tolerations\":[{\"key\":\"b\"}]}}", NULL);
@@ -41,9 +40,8 @@ static void maps_merge_and_other_lists_are_replaced(void **state)
           "{\"spec\":{\"containers\":[{\"name\":\"b\"}]}}", NULL); /* a list of that name elsewhere is a list like others */
 }
 
-static void lists_with_a_key_merge_item_by_item(void **state)
+static void lists_with_a_key_merge_item_by_item(void **)
 {
-    (void)state;
     check(&schema_pod, "{\"spec\":{\"containers\":[{\"name\":\"a\",\"image\":\"i\"}]}}",
           "{\"spec\":{\"containers\":[{\"name\":\"b\",\"image\":\"j\"},{\"name\":\"a\",\"tty\":true}]}}",
           "{\"spec\":{\"containers\":[{\"name\":\"a\",\"image\":\"i\",\"tty\":true},{\"name\":\"b\",\"image\":\"j\"}]}}", NULL);
@@ -62,9 +60,8 @@ static void lists_with_a_key_merge_item_by_item(void **state)
           NULL);
 }
 
-static void plain_lists_are_sets(void **state)
+static void plain_lists_are_sets(void **)
 {
-    (void)state;
     check(&schema_lease, "{\"metadata\":{\"finalizers\":[\"a\",\"b\"]}}", "{\"metadata\":{\"finalizers\":[\"b\",\"c\"]}}",
           "{\"metadata\":{\"finalizers\":[\"a\",\"b\",\"c\"]}}", NULL);
     check(&schema_lease, "{\"metadata\":{\"finalizers\":[\"a\",\"b\"]}}",
@@ -73,9 +70,8 @@ static void plain_lists_are_sets(void **state)
           NULL);
 }
 
-static void directives_of_objects(void **state)
+static void directives_of_objects(void **)
 {
-    (void)state;
     check(&schema_pod, "{\"spec\":{\"a\":1}}", "{\"spec\":{\"$patch\":\"replace\",\"b\":2}}", "{\"spec\":{\"b\":2}}", NULL);
     check(&schema_pod, "{\"spec\":{\"a\":1},\"x\":1}", "{\"spec\":{\"$patch\":\"delete\"}}", "{\"x\":1}", NULL);
     check(&schema_pod, "{\"spec\":{\"a\":1}}", "{\"spec\":{\"$patch\":\"merge\",\"b\":2}}", "{\"spec\":{\"a\":1,\"b\":2}}", NULL);
@@ -84,9 +80,8 @@ static void directives_of_objects(void **state)
           "{\"spec\":{\"volumes\":[{\"name\":\"v\",\"hostPath\":{\"path\":\"/\"}}]}}", NULL);
 }
 
-static void order_is_set(void **state)
+static void order_is_set(void **)
 {
-    (void)state;
     check(&schema_pod, "{\"spec\":{\"containers\":[{\"name\":\"a\"},{\"name\":\"x\"},{\"name\":\"b\"}]}}",
           "{\"spec\":{\"$setElementOrder/"
           "containers\":[{\"name\":\"c\"},{\"name\":\"b\"},{\"name\":\"a\"}],\"containers\":[{\"name\":\"c\"}]}}",
@@ -96,9 +91,8 @@ static void order_is_set(void **state)
     check(&schema_lease, "{\"metadata\":{}}", "{\"metadata\":{\"$setElementOrder/finalizers\":[\"b\"]}}", "{\"metadata\":{}}", NULL);
 }
 
-static void bad_patches_are_refused(void **state)
+static void bad_patches_are_refused(void **)
 {
-    (void)state;
     check(&schema_pod, "{}", "[]", NULL, "JSON object");
     check(&schema_pod, "{}", "{\"spec\":{\"$patch\":\"explode\"}}", NULL, "$patch is");
     check(&schema_pod, "{}", "{\"spec\":{\"$patch\":1}}", NULL, "$patch is");
@@ -112,11 +106,10 @@ static void bad_patches_are_refused(void **state)
 }
 
 /* The same through the front: the object changes, a conflict is one, and a strange member is refused where that is asked for. */
-static void a_patched_object(void **state)
+static void a_patched_object(void **)
 {
     struct world w;
     struct store_request r = { .resource = STORE_PODS, .namespace_ = "default", .verb = STORE_CREATE };
-    (void)state;
     world_open(&w, NULL);
     assert_int_equal(send_request(&w, r, "{\"metadata\":{\"name\":\"p\"},\"spec\":{\"containers\":[{\"name\":\"a\",\"image\":\"i\"}]}}"),
                      201);
@@ -132,11 +125,10 @@ static void a_patched_object(void **state)
     world_close(&w);
 }
 
-static void strict_field_validation(void **state)
+static void strict_field_validation(void **)
 {
     struct world w;
     struct store_request r = { .resource = STORE_LEASES, .namespace_ = "default", .verb = STORE_CREATE, .strict = true };
-    (void)state;
     world_open(&w, NULL);
     assert_int_equal(send_request(&w, r, "{\"metadata\":{\"name\":\"a\",\"nick\":\"b\"},\"x\":1,\"spec\":{\"holder\":\"b\"}}"), 400);
     assert_string_equal(answer_text(&w, "message"), "Lease in version \"v1\" cannot be handled as a Lease: strict decoding error: unknown "

@@ -12,7 +12,7 @@ static int open_short_history(void **state)
 static struct store_watch *watch(struct world *w, struct store_watch_options options)
 {
     struct store_watch *ret = NULL;
-    struct store_answer refusal = { 0 };
+    struct store_answer refusal = {};
     assert_int_equal(store_watch_open(w->store, &options, &ret, &refusal), 0);
     return ret;
 }
@@ -219,7 +219,7 @@ static void watches_are_limited_and_counted(void **state)
 {
     struct world *w = *state;
     struct store_watch *list[4];
-    struct store_answer refusal = { 0 };
+    struct store_answer refusal = {};
     world_close(w);
     world_open(w, &(struct store_options){ .watches_max = 3 });
     struct store_watch_options options = { .resource = STORE_PODS };

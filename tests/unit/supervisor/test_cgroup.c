@@ -33,16 +33,14 @@ FILE *__wrap_fopen(const char *path, const char *mode)
     return fmemopen(text, strlen(text), "r");
 }
 
-static int open_root(void **state)
+static int open_root(void **)
 {
-    (void)state;
     snprintf(root, sizeof root, "/tmp/leasehold-cgroup-XXXXXX");
     return mkdtemp(root) ? 0 : -1;
 }
 
-static int remove_root(void **state)
+static int remove_root(void **)
 {
-    (void)state;
     char command[128];
     snprintf(command, sizeof command, "rm -r %s", root);
     return system(command);
@@ -75,18 +73,16 @@ static const char *own(void)
     return text;
 }
 
-static void nobody_is_found_in_an_empty_cgroup(void **state)
+static void nobody_is_found_in_an_empty_cgroup(void **)
 {
-    (void)state;
     cgroup("", false, "");
     cgroup("/below", false, "");
     assert_int_equal(cgroup_find_process(root, &pid), 0);
 }
 
 /* As ExecStopPost= in the unit's cgroup. */
-static void caller_does_not_count(void **state)
+static void caller_does_not_count(void **)
 {
-    (void)state;
     cgroup("", true, own());
     assert_int_equal(cgroup_find_process(root, &pid), 0);
     cgroup("", true, "");
@@ -95,9 +91,8 @@ static void caller_does_not_count(void **state)
     assert_int_equal(cgroup_find_process(root, &pid), 0);
 }
 
-static void another_process_is_found_at_any_depth(void **state)
+static void another_process_is_found_at_any_depth(void **)
 {
-    (void)state;
     cgroup("", true, "1\n");
     assert_int_equal(cgroup_find_process(root, &pid), 1);
     assert_int_equal(pid, 1);
@@ -114,9 +109,8 @@ static void another_process_is_found_at_any_depth(void **state)
 }
 
 /* It was moved between the two looks, or is in another PID namespace. */
-static void process_that_no_list_shows_is_found(void **state)
+static void process_that_no_list_shows_is_found(void **)
 {
-    (void)state;
     cgroup("", true, "");
     assert_int_equal(cgroup_find_process(root, &pid), 1);
     cgroup("", true, own());
@@ -127,9 +121,8 @@ static void process_that_no_list_shows_is_found(void **state)
     assert_int_equal(pid, 0);
 }
 
-static void what_is_no_cgroup_proves_nothing(void **state)
+static void what_is_no_cgroup_proves_nothing(void **)
 {
-    (void)state;
     assert_int_equal(cgroup_find_process(root, &pid), -1);
     assert_int_equal(errno, ENOTSUP);
     write_file("", "cgroup.events", "something else\n");
@@ -156,9 +149,8 @@ static bool is_killed_by_a_new_run(const char *folder)
     return kill_file.st_size > 0;
 }
 
-static void only_frozen_work_of_a_dead_run_is_killed(void **state)
+static void only_frozen_work_of_a_dead_run_is_killed(void **)
 {
-    (void)state;
     assert_true(is_killed_by_a_new_run("/leasehold-run-7-1"));
     assert_false(is_killed_by_a_new_run("/paused-container"));
 }

@@ -27,9 +27,8 @@ static void make_file(const char *name, mode_t mode)
     close(fd);
 }
 
-static int set_up(void **unused)
+static int set_up(void **)
 {
-    (void)unused;
     if (!mkdtemp(directory) || chdir(directory) != 0 || mkdir("a", 0700) != 0 || mkdir("b", 0700) != 0)
         return -1;
     make_file("a/plain", 0600);
@@ -40,11 +39,10 @@ static int set_up(void **unused)
     return mkdir("b/directory", 0700);
 }
 
-static int tear_down(void **unused)
+static int tear_down(void **)
 {
     static const char *const files[] = { "a/plain", "a/both", "b/both", "b/only", "here" };
 
-    (void)unused;
     for (size_t i = 0; i < sizeof files / sizeof files[0]; i++)
         unlink(files[i]);
     rmdir("b/directory");
@@ -60,9 +58,8 @@ static int check(const char *path, const char *command)
     return supervisor_check_command(command, found, sizeof found, sentence, sizeof sentence);
 }
 
-static void path_is_searched_in_its_order(void **unused)
+static void path_is_searched_in_its_order(void **)
 {
-    (void)unused;
     assert_int_equal(check("a:b", "only"), 0);
     assert_string_equal(found, "b/only");
     assert_int_equal(check("a:b", "both"), 0); /* the one without permission is passed over */
@@ -73,9 +70,8 @@ static void path_is_searched_in_its_order(void **unused)
     assert_string_equal(found, "./here");
 }
 
-static void a_slash_means_a_path(void **unused)
+static void a_slash_means_a_path(void **)
 {
-    (void)unused;
     assert_int_equal(check("a", "./here"), 0);
     assert_string_equal(found, "./here");
     assert_int_equal(check("a", "b/only"), 0);
@@ -88,9 +84,8 @@ static void says_is(int code, const char *path, const char *command, const char 
     assert_null(strchr(sentence, '\n'));
 }
 
-static void what_cannot_be_started_is_said(void **unused)
+static void what_cannot_be_started_is_said(void **)
 {
-    (void)unused;
     says_is(127, "a:b", "nothing", "nothing is in no directory of PATH");
     says_is(127, "a:b", "", "the command is empty");
     says_is(127, "a", "./nothing", "./nothing does not exist");
@@ -101,11 +96,10 @@ static void what_cannot_be_started_is_said(void **unused)
     says_is(127, "b", "directory", "is in no directory of PATH");
 }
 
-static void a_path_too_long_is_said(void **unused)
+static void a_path_too_long_is_said(void **)
 {
     char small[4];
 
-    (void)unused;
     assert_int_equal(supervisor_check_command("./here", small, sizeof small, sentence, sizeof sentence), 127);
 }
 

@@ -48,13 +48,12 @@ static int64_t patiently(void)
     return clock_boot_ns() + PATIENCE_MS * NS_PER_MS;
 }
 
-static void on_signal(int signal)
+static void on_signal(int)
 {
-    (void)signal;
     board->signals++;
 }
 
-static void *__attribute__((noreturn)) count(void *counter)
+[[noreturn]] static void *count(void *counter)
 {
     for (;;) {
         (*(_Atomic uint64_t *)counter)++;
@@ -62,7 +61,7 @@ static void *__attribute__((noreturn)) count(void *counter)
     }
 }
 
-static void __attribute__((noreturn)) count_with_a_thread(int first)
+[[noreturn]] static void count_with_a_thread(int first)
 {
     pthread_t thread;
     if (pthread_create(&thread, NULL, count, &board->counts[first]) != 0)
@@ -127,9 +126,8 @@ static bool turns(void)
     return reaches(&board->turns, board->turns + 1);
 }
 
-static int start(void **state)
+static int start(void **)
 {
-    (void)state;
     board = mmap(NULL, sizeof *board, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     proc_fd = tree_open();
     if (board == MAP_FAILED || proc_fd < 0 || prctl(PR_SET_CHILD_SUBREAPER, 1) != 0)
@@ -144,9 +142,8 @@ static int start(void **state)
     return worker > 0 && all_count() ? 0 : -1;
 }
 
-static int end(void **state)
+static int end(void **)
 {
-    (void)state;
     pid_t pid;
     do {
         tree_signal_quick(proc_fd, getpid(), NULL, SIGKILL);
@@ -174,9 +171,8 @@ static void freezes_and_thaws(const struct cgroup *cgroup)
     }
 }
 
-static void threads_are_frozen_by_ptrace(void **state)
+static void threads_are_frozen_by_ptrace(void **)
 {
-    (void)state;
     freezes_and_thaws(&CGROUP_NONE);
 }
 
@@ -192,10 +188,9 @@ static void create_or_skip(struct cgroup *ret)
     assert_true(ret->procs_fd >= 0);
 }
 
-static void a_cgroup_is_frozen_as_a_whole(void **state)
+static void a_cgroup_is_frozen_as_a_whole(void **)
 {
     struct cgroup cgroup;
-    (void)state;
     create_or_skip(&cgroup);
     /* The tree moves into the cgroup, process by process. */
     char pid[16];
@@ -213,19 +208,17 @@ static void a_cgroup_is_frozen_as_a_whole(void **state)
     cgroup_remove(&cgroup);
 }
 
-static void a_process_outside_of_the_cgroup_is_frozen_as_well(void **state)
+static void a_process_outside_of_the_cgroup_is_frozen_as_well(void **)
 {
     struct cgroup cgroup;
-    (void)state;
     create_or_skip(&cgroup);
     freezes_and_thaws(&cgroup); /* all are outside, so the cgroup alone proves nothing */
     cgroup_remove(&cgroup);
 }
 
-static void frozen_work_dies_by_a_kill_and_is_reaped(void **state)
+static void frozen_work_dies_by_a_kill_and_is_reaped(void **)
 {
     int status = 0;
-    (void)state;
     assert_true(freeze_work(&freezer, proc_fd, &CGROUP_NONE, getpid(), patiently()));
     kill(worker, SIGKILL);
     pid_t pid;
@@ -248,7 +241,7 @@ static void start_below(void (*act)(void))
     }
 }
 
-static void __attribute__((noreturn)) fork_for_ever(void)
+[[noreturn]] static void fork_for_ever(void)
 {
     for (;;) {
         if (fork() == 0)
@@ -258,7 +251,7 @@ static void __attribute__((noreturn)) fork_for_ever(void)
     }
 }
 
-static void __attribute__((noreturn)) spawn_for_ever(void)
+[[noreturn]] static void spawn_for_ever(void)
 {
     static char *const arguments[] = { "true", NULL };
     pid_t pid;
@@ -270,7 +263,7 @@ static void __attribute__((noreturn)) spawn_for_ever(void)
 }
 
 /* Each process starts the next one and ends, so the work lives although no process of it lives long. */
-static void __attribute__((noreturn)) pass_on_for_ever(void)
+[[noreturn]] static void pass_on_for_ever(void)
 {
     for (;;) {
         board->turns++;
@@ -281,7 +274,7 @@ static void __attribute__((noreturn)) pass_on_for_ever(void)
 }
 
 /* The children of this process leave no trace when they end. */
-static void __attribute__((noreturn)) pass_on_unseen(void)
+[[noreturn]] static void pass_on_unseen(void)
 {
     signal(SIGCHLD, SIG_IGN);
     for (;;) {
@@ -334,40 +327,34 @@ static void is_frozen_each_time(void (*act)(void))
     assert_true(turns() && all_count());
 }
 
-static void processes_that_end_at_this_moment_do_no_harm(void **state)
+static void processes_that_end_at_this_moment_do_no_harm(void **)
 {
-    (void)state;
     is_frozen_each_time(fork_for_ever);
 }
 
-static void a_process_that_waits_for_its_vfork_is_frozen(void **state)
+static void a_process_that_waits_for_its_vfork_is_frozen(void **)
 {
-    (void)state;
     is_frozen_each_time(spawn_for_ever);
 }
 
-static void work_that_passes_from_process_to_process_is_frozen(void **state)
+static void work_that_passes_from_process_to_process_is_frozen(void **)
 {
-    (void)state;
     is_frozen_each_time(pass_on_for_ever);
 }
 
-static void work_whose_parent_ignores_its_end_is_frozen(void **state)
+static void work_whose_parent_ignores_its_end_is_frozen(void **)
 {
-    (void)state;
     is_frozen_each_time(pass_on_unseen);
 }
 
-static void a_process_whose_first_thread_has_ended_is_frozen(void **state)
+static void a_process_whose_first_thread_has_ended_is_frozen(void **)
 {
-    (void)state;
     is_frozen_each_time(leave_only_a_thread);
 }
 
 /* Only the last of these processes works. */
-static int start_deep(void **state)
+static int start_deep(void **)
 {
-    (void)state;
     board = mmap(NULL, sizeof *board, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     proc_fd = tree_open();
     if (board == MAP_FAILED || proc_fd < 0 || prctl(PR_SET_CHILD_SUBREAPER, 1) != 0)
@@ -384,10 +371,9 @@ static int start_deep(void **state)
 }
 
 /* The keeper has half a second for it (KEEPER_FREEZE_MAX_NS). On a busy machine not every try is that fast. */
-static void a_deep_tree_is_frozen(void **state)
+static void a_deep_tree_is_frozen(void **)
 {
     bool frozen = false;
-    (void)state;
     assert_true(turns());
     for (int round = 0; round < ROUNDS && !frozen; round++)
         frozen = freeze_work(&freezer, proc_fd, &CGROUP_NONE, getpid(), clock_boot_ns() + NS_PER_S / 2);
@@ -400,9 +386,8 @@ static void a_deep_tree_is_frozen(void **state)
 }
 
 /* The kernel does not report this end while other threads of the process live. */
-static void a_first_thread_that_ends_while_it_is_traced_counts_as_stopped(void **state)
+static void a_first_thread_that_ends_while_it_is_traced_counts_as_stopped(void **)
 {
-    (void)state;
     start_below(leave_a_thread_when_asked);
     while (!board->leaving)
         poll(NULL, 0, 1);
@@ -422,9 +407,8 @@ static void a_first_thread_that_ends_while_it_is_traced_counts_as_stopped(void *
     assert_true(turns() && all_count());
 }
 
-static void a_process_that_was_missed_shows_by_a_new_one(void **state)
+static void a_process_that_was_missed_shows_by_a_new_one(void **)
 {
-    (void)state;
     assert_true(freeze_work(&freezer, proc_fd, &CGROUP_NONE, getpid(), patiently()));
     poll(NULL, 0, SILENCE_MS);
     assert_true(freeze_holds(&freezer, proc_fd, getpid()));
@@ -434,9 +418,8 @@ static void a_process_that_was_missed_shows_by_a_new_one(void **state)
     freeze_thaw(&freezer, &CGROUP_NONE);
 }
 
-static void what_cannot_be_frozen_in_time_continues(void **state)
+static void what_cannot_be_frozen_in_time_continues(void **)
 {
-    (void)state;
     assert_false(freeze_work(&freezer, proc_fd, &CGROUP_NONE, getpid(), 0));
     assert_int_equal(freezer.count, 0);
     assert_true(all_count());
@@ -451,9 +434,8 @@ static void trace_the_worker(void)
 }
 
 /* Its tracer alone decides when it stops. */
-static void a_worker_in_a_debugger_is_not_taken_for_ours(void **state)
+static void a_worker_in_a_debugger_is_not_taken_for_ours(void **)
 {
-    (void)state;
     start_below(trace_the_worker);
     assert_true(reaches(&board->turns, 1));
     kill(worker, SIGSTOP);
@@ -461,7 +443,7 @@ static void a_worker_in_a_debugger_is_not_taken_for_ours(void **state)
     assert_int_equal(errno, EPERM);
 }
 
-static void __attribute__((noreturn)) wait_long_for_a_child(void)
+[[noreturn]] static void wait_long_for_a_child(void)
 {
     if (vfork() == 0) { /* NOLINT: the parent cannot stop before this child has ended */
         wait_until_asked();
@@ -470,9 +452,8 @@ static void __attribute__((noreturn)) wait_long_for_a_child(void)
     count(&board->turns);
 }
 
-static void who_cannot_stop_in_time_is_released_later(void **state)
+static void who_cannot_stop_in_time_is_released_later(void **)
 {
-    (void)state;
 #ifdef __SANITIZE_THREAD__
     skip_forced("ThreadSanitizer turns vfork(2) into fork(2), so that the parent can stop");
 #endif
@@ -485,10 +466,9 @@ static void who_cannot_stop_in_time_is_released_later(void **state)
 }
 
 /* A folder stands in for /proc. No real process can have this number. */
-static void a_process_whose_threads_cannot_be_listed_is_not_taken_for_frozen(void **state)
+static void a_process_whose_threads_cannot_be_listed_is_not_taken_for_frozen(void **)
 {
     char folder[] = "/tmp/leasehold-freeze-XXXXXX";
-    (void)state;
     close(tree_open()); /* it allocates the table of processes */
     assert_non_null(mkdtemp(folder));
     int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -510,7 +490,7 @@ static void a_process_whose_threads_cannot_be_listed_is_not_taken_for_frozen(voi
 }
 
 /* With any argument, it runs the one test that has a time limit. */
-int main(int argc, char **argv)
+int main(int argc, char **)
 {
     const struct CMUnitTest timed[] = { cmocka_unit_test_setup_teardown(a_deep_tree_is_frozen, start_deep, end) };
     const struct CMUnitTest tests[] = {
@@ -530,6 +510,5 @@ int main(int argc, char **argv)
         cmocka_unit_test_setup_teardown(a_worker_in_a_debugger_is_not_taken_for_ours, start, end),
         cmocka_unit_test_setup_teardown(who_cannot_stop_in_time_is_released_later, start, end),
     };
-    (void)argv;
     return argc > 1 ? cmocka_run_group_tests(timed, NULL, NULL) : cmocka_run_group_tests(tests, NULL, NULL);
 }

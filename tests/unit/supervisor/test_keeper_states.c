@@ -34,9 +34,8 @@ static const char *const next_states[KEEPER_STATES] = {
     /* finished     */ "F......................",
 };
 
-static void every_state_and_event_is_listed(void **unused)
+static void every_state_and_event_is_listed(void **)
 {
-    (void)unused;
     for (enum keeper_state state = 0; state < KEEPER_STATES; state++) {
         assert_non_null(next_states[state]);
         assert_int_equal(strlen(next_states[state]), KEEPER_EVENTS);
@@ -59,9 +58,8 @@ static const char *name_of(char letter)
     return found && letter ? state_names[found - letters] : "ignored";
 }
 
-static void every_cell_leads_where_it_should(void **unused)
+static void every_cell_leads_where_it_should(void **)
 {
-    (void)unused;
     for (enum keeper_state state = 0; state < KEEPER_STATES; state++)
         for (enum keeper_event event = 0; event < KEEPER_EVENTS; event++) {
             char next = letter_of(state, event);
@@ -76,9 +74,8 @@ static bool is_killing(enum keeper_state state)
     return state == KEEPER_KILLING || state == KEEPER_KILLING_LAST;
 }
 
-static void killing_begins_with_a_kill_and_never_goes_back(void **unused)
+static void killing_begins_with_a_kill_and_never_goes_back(void **)
 {
-    (void)unused;
     for (enum keeper_state state = 0; state < KEEPER_STATES; state++)
         for (enum keeper_event event = 0; event < KEEPER_EVENTS; event++) {
             struct keeper_cell cell = keeper_cell(state, event);
@@ -89,9 +86,8 @@ static void killing_begins_with_a_kill_and_never_goes_back(void **unused)
         }
 }
 
-static void work_ends_only_by_its_tree_being_gone(void **unused)
+static void work_ends_only_by_its_tree_being_gone(void **)
 {
-    (void)unused;
     for (enum keeper_state state = 0; state < KEEPER_STATES; state++)
         for (enum keeper_event event = 0; event < KEEPER_EVENTS; event++) {
             struct keeper_cell cell = keeper_cell(state, event);
@@ -101,9 +97,8 @@ static void work_ends_only_by_its_tree_being_gone(void **unused)
         }
 }
 
-static void work_begins_only_from_waiting(void **unused)
+static void work_begins_only_from_waiting(void **)
 {
-    (void)unused;
     for (enum keeper_state state = 0; state < KEEPER_STATES; state++)
         for (enum keeper_event event = 0; event < KEEPER_EVENTS; event++) {
             struct keeper_cell cell = keeper_cell(state, event);
@@ -114,9 +109,8 @@ static void work_begins_only_from_waiting(void **unused)
         }
 }
 
-static void the_last_work_stays_the_last(void **unused)
+static void the_last_work_stays_the_last(void **)
 {
-    (void)unused;
     for (enum keeper_state state = 0; state < KEEPER_STATES; state++)
         for (enum keeper_event event = 0; event < KEEPER_EVENTS; event++) {
             struct keeper_cell cell = keeper_cell(state, event);
@@ -128,20 +122,18 @@ static void the_last_work_stays_the_last(void **unused)
         }
 }
 
-static void kill_at_and_a_lost_lease_kill_whatever_works(void **unused)
+static void kill_at_and_a_lost_lease_kill_whatever_works(void **)
 {
     static const enum keeper_event events[] = { KEEPER_KILL_AT, KEEPER_MUST_KILL, KEEPER_ASKED_AGAIN, KEEPER_PARENT_LOST };
 
-    (void)unused;
     for (enum keeper_state state = 0; state < KEEPER_STATES; state++)
         for (size_t i = 0; i < sizeof events / sizeof events[0]; i++)
             if (keeper_states_has_work(state) && !keeper_states_is_cleaning(state))
                 assert_true(is_killing(keeper_cell(state, events[i]).next));
 }
 
-static void only_its_time_limit_ends_a_clean_up(void **unused)
+static void only_its_time_limit_ends_a_clean_up(void **)
 {
-    (void)unused;
     for (enum keeper_state state = 0; state < KEEPER_STATES; state++)
         for (enum keeper_event event = 0; event < KEEPER_EVENTS; event++) {
             struct keeper_cell cell = keeper_cell(state, event);
@@ -155,9 +147,8 @@ static void only_its_time_limit_ends_a_clean_up(void **unused)
         }
 }
 
-static void whoever_asks_is_heard(void **unused)
+static void whoever_asks_is_heard(void **)
 {
-    (void)unused;
     for (enum keeper_state state = 0; state < KEEPER_STATES; state++) {
         assert_true(keeper_states_is_last(keeper_cell(state, KEEPER_ASKED).next));
         if (state != KEEPER_RELEASING && state != KEEPER_FINISHED)
@@ -168,9 +159,8 @@ static void whoever_asks_is_heard(void **unused)
     }
 }
 
-static void a_stop_has_an_end(void **unused)
+static void a_stop_has_an_end(void **)
 {
-    (void)unused;
     for (enum keeper_state state = 0; state < KEEPER_STATES; state++)
         for (enum keeper_event event = 0; event < KEEPER_EVENTS; event++) {
             struct keeper_cell cell = keeper_cell(state, event);
@@ -185,7 +175,7 @@ static void a_stop_has_an_end(void **unused)
         }
 }
 
-static void events_add_their_cause_to_a_stop(void **unused)
+static void events_add_their_cause_to_a_stop(void **)
 {
     static const enum stop_cause causes[KEEPER_EVENTS] = {
         [KEEPER_ASKED] = STOP_BY_TERM,
@@ -198,7 +188,6 @@ static void events_add_their_cause_to_a_stop(void **unused)
         [KEEPER_ELECTOR_LOST] = STOP_BY_ELECTOR_END,
     };
 
-    (void)unused;
     for (enum keeper_event event = 0; event < KEEPER_EVENTS; event++)
         assert_int_equal(keeper_states_cause(KEEPER_LOSING, event, SUPERVISOR_REASON_RESIGNED), causes[event]);
     assert_int_equal(keeper_states_cause(KEEPER_RUNNING, KEEPER_REQUEST, SUPERVISOR_REASON_PROBE_FAILED), STOP_BY_FAILURE);
@@ -207,9 +196,8 @@ static void events_add_their_cause_to_a_stop(void **unused)
     assert_int_equal(keeper_states_cause(KEEPER_RUNNING, KEEPER_PAUSE, SUPERVISOR_REASON_NONE), STOP_NO_CAUSE);
 }
 
-static void the_first_cause_is_reported(void **unused)
+static void the_first_cause_is_reported(void **)
 {
-    (void)unused;
     assert_int_equal(keeper_states_outcome(SUPERVISOR_OUTCOME_NONE, SUPERVISOR_ENDED), SUPERVISOR_ENDED);
     assert_int_equal(keeper_states_outcome(SUPERVISOR_ENDED, SUPERVISOR_KILLED), SUPERVISOR_ENDED);
     assert_int_equal(keeper_states_outcome(SUPERVISOR_STOPPED, SUPERVISOR_KILLED), SUPERVISOR_KILLED);
@@ -218,9 +206,8 @@ static void the_first_cause_is_reported(void **unused)
     assert_int_equal(keeper_states_outcome(SUPERVISOR_NOT_STARTED_LATE, SUPERVISOR_STOPPED), SUPERVISOR_NOT_STARTED_LATE);
 }
 
-static void a_restart_gives_way_to_a_real_end(void **unused)
+static void a_restart_gives_way_to_a_real_end(void **)
 {
-    (void)unused;
     assert_int_equal(keeper_ending(KEEPER_ENDING_NONE, KEEPER_ENDING_AGAIN), KEEPER_ENDING_AGAIN);
     assert_int_equal(keeper_ending(KEEPER_ENDING_AGAIN, KEEPER_ENDING_CMD), KEEPER_ENDING_CMD);
     assert_int_equal(keeper_ending(KEEPER_ENDING_CMD, KEEPER_ENDING_AGAIN), KEEPER_ENDING_CMD);

@@ -14,17 +14,15 @@
 
 #include "supervisor/clock.h"
 
-static void a_sleep_counts(void **state)
+static void a_sleep_counts(void **)
 {
-    (void)state;
     int64_t before = clock_boot_ns();
     machine_sleeps(MACHINE_HOUR_NS);
     assert_true(clock_boot_ns() - before >= MACHINE_HOUR_NS);
 }
 
-static void the_alarm_rings_for_what_became_due_in_a_sleep(void **state)
+static void the_alarm_rings_for_what_became_due_in_a_sleep(void **)
 {
-    (void)state;
     struct pollfd p = { .fd = alarm_create(), .events = POLLIN };
     assert_true(p.fd >= 0);
     assert_int_equal(alarm_set(p.fd, clock_boot_ns() + MACHINE_HOUR_NS), 0);
@@ -48,9 +46,8 @@ static void sleep_past_the_kill_timer(void)
         pause();
 }
 
-static void the_kill_timer_kills_who_slept_past_it(void **state)
+static void the_kill_timer_kills_who_slept_past_it(void **)
 {
-    (void)state;
     int status;
     fflush(NULL);
     pid_t pid = fork();

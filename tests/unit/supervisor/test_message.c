@@ -18,15 +18,13 @@ enum { PACKETS_MAX = 100000 };
 
 static int pair[2];
 
-static int open_pair(void **unused)
+static int open_pair(void **)
 {
-    (void)unused;
     return socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, pair);
 }
 
-static int close_pair(void **unused)
+static int close_pair(void **)
 {
-    (void)unused;
     close(pair[0]);
     close(pair[1]);
     return 0;
@@ -44,11 +42,10 @@ static struct supervisor_message start_message(void)
     return m;
 }
 
-static void a_message_arrives_whole(void **unused)
+static void a_message_arrives_whole(void **)
 {
     struct supervisor_message sent = start_message(), got;
 
-    (void)unused;
     assert_int_equal(supervisor_receive(pair[1], &got), 0);
     assert_int_equal(supervisor_send(pair[0], &sent), 0);
     assert_int_equal(supervisor_receive(pair[1], &got), 1);
@@ -65,12 +62,11 @@ static void refuses(const void *data, size_t size)
     assert_int_equal(got.term, 77); /* untouched */
 }
 
-static void what_is_no_message_is_refused(void **unused)
+static void what_is_no_message_is_refused(void **)
 {
     struct supervisor_message m = start_message();
-    char longer[sizeof m + 1] = { 0 };
+    char longer[sizeof m + 1] = {};
 
-    (void)unused;
     memcpy(longer, &m, sizeof m);
     refuses(longer, sizeof longer);
     refuses(&m, sizeof m - 1);
@@ -85,11 +81,10 @@ static void what_is_no_message_is_refused(void **unused)
     refuses(&m, sizeof m);
 }
 
-static void a_string_without_its_end_is_refused(void **unused)
+static void a_string_without_its_end_is_refused(void **)
 {
     struct supervisor_message m = start_message();
 
-    (void)unused;
     m.start.group[SUPERVISOR_GROUP_MAX] = 'x';
     refuses(&m, sizeof m);
     m = start_message(), m.start.identity[SUPERVISOR_IDENTITY_MAX] = 'x';
@@ -100,23 +95,21 @@ static void a_string_without_its_end_is_refused(void **unused)
     refuses(&m, sizeof m);
 }
 
-static void a_full_socket_is_reported_and_not_waited_for(void **unused)
+static void a_full_socket_is_reported_and_not_waited_for(void **)
 {
     struct supervisor_message m = start_message();
     int result = 0, packets = 0;
 
-    (void)unused;
     for (; result == 0 && packets < PACKETS_MAX; packets++)
         result = supervisor_send(pair[0], &m);
     assert_int_equal(result, -EAGAIN);
     assert_true(packets > 20); /* the keeper says a handful of words a term: see keeper_send() */
 }
 
-static void a_closed_side_is_reported(void **unused)
+static void a_closed_side_is_reported(void **)
 {
     struct supervisor_message m = start_message(), got;
 
-    (void)unused;
     assert_int_equal(supervisor_send(pair[0], &m), 0);
     close(pair[0]);
     assert_int_equal(supervisor_receive(pair[1], &got), 1); /* the last words first */
@@ -126,11 +119,10 @@ static void a_closed_side_is_reported(void **unused)
 }
 
 /* The kernel tells of words that were never read before it gives those that were sent: both must still arrive. */
-static void last_words_of_a_side_that_did_not_read_all(void **unused)
+static void last_words_of_a_side_that_did_not_read_all(void **)
 {
     struct supervisor_message m = start_message(), got;
 
-    (void)unused;
     assert_int_equal(supervisor_send(pair[1], &m), 0);
     assert_int_equal(supervisor_send(pair[0], &m), 0);
     close(pair[0]);

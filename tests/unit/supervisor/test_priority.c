@@ -23,14 +23,13 @@ static int exit_code(pid_t child)
     return waitpid(child, &status, 0) == child && WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
-static void programs_of_a_raised_process_keep_a_low_priority(void **state)
+static void programs_of_a_raised_process_keep_a_low_priority(void **)
 {
     static const int policies[] = { SCHED_OTHER, SCHED_BATCH };
-    (void)state;
     for (size_t i = 0; i < sizeof policies / sizeof policies[0]; i++) {
         pid_t elector = fork();
         if (elector == 0) {
-            sched_setscheduler(0, policies[i], &(struct sched_param){ 0 });
+            sched_setscheduler(0, policies[i], &(struct sched_param){});
             setpriority(PRIO_PROCESS, 0, 3);
             int low = getpriority(PRIO_PROCESS, 0); /* under `nice`, an ordinary user keeps the value that the test began with */
             priority_raise(true);
@@ -46,21 +45,20 @@ static void programs_of_a_raised_process_keep_a_low_priority(void **state)
 /* Returns 0 before Linux 6.12. */
 static uint64_t time_slice_ns(void)
 {
-    struct priority priority = { 0 };
+    struct priority priority = {};
     syscall(SYS_sched_getattr, 0, &priority, sizeof priority, 0);
     return priority.runtime_ns;
 }
 
-static void a_user_without_privileges_gets_a_shorter_time_slice(void **state)
+static void a_user_without_privileges_gets_a_shorter_time_slice(void **)
 {
     uint64_t usual_ns = time_slice_ns();
-    (void)state;
     if (usual_ns == 0 || sched_getscheduler(0) == SCHED_IDLE)
         skip_forced("the kernel does not let this process choose its time slice");
 
     pid_t elector = fork();
     if (elector == 0) {
-        bool has_no_privileges = setrlimit(RLIMIT_NICE, &(struct rlimit){ 0 }) == 0 && (getuid() != 0 || setuid(NOBODY) == 0);
+        bool has_no_privileges = setrlimit(RLIMIT_NICE, &(struct rlimit){}) == 0 && (getuid() != 0 || setuid(NOBODY) == 0);
         priority_raise(true);
         _exit(has_no_privileges && time_slice_ns() < usual_ns ? EXIT_SUCCESS : EXIT_FAILURE);
     }

@@ -61,18 +61,16 @@ long __wrap_syscall(long number, ...)
     return 0;
 }
 
-static int open_proc(void **state)
+static int open_proc(void **)
 {
-    (void)state;
     snprintf(folder, sizeof folder, "/tmp/leasehold-XXXXXX");
     assert_non_null(mkdtemp(folder));
     proc_fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     return mkdirat(proc_fd, "7", 0700);
 }
 
-static int close_proc(void **state)
+static int close_proc(void **)
 {
-    (void)state;
     unlinkat(proc_fd, "7/status", 0);
     unlinkat(proc_fd, "7", AT_REMOVEDIR);
     close(proc_fd);
@@ -88,27 +86,24 @@ static void put_process(uid_t owner)
     kernel = (struct kernel){ .user = owner + 1, .owner = owner };
 }
 
-static void a_refused_signal_is_sent_as_the_user_of_the_process(void **state)
+static void a_refused_signal_is_sent_as_the_user_of_the_process(void **)
 {
-    (void)state;
     put_process(WORKER);
     assert_true(reach_signal(proc_fd, PIDFD, PID, SIGKILL));
     assert_int_equal(kernel.signals, 1);
     assert_int_equal(kernel.user, getuid());
 }
 
-static void it_never_becomes_root(void **state)
+static void it_never_becomes_root(void **)
 {
-    (void)state;
     put_process(0);
     assert_false(reach_signal(proc_fd, PIDFD, PID, SIGKILL));
     assert_int_equal(errno, EPERM);
     assert_int_equal(kernel.changes, 0);
 }
 
-static void a_process_out_of_reach_does_not_count_as_gone(void **state)
+static void a_process_out_of_reach_does_not_count_as_gone(void **)
 {
-    (void)state;
     put_process(WORKER);
     kernel.forbids_setuid = true;
     assert_false(reach_signal(proc_fd, -1, PID, SIGKILL));
@@ -116,9 +111,8 @@ static void a_process_out_of_reach_does_not_count_as_gone(void **state)
 }
 
 /* Another process may have its number by now. */
-static void a_process_that_is_gone_is_not_signalled_by_its_number(void **state)
+static void a_process_that_is_gone_is_not_signalled_by_its_number(void **)
 {
-    (void)state;
     put_process(WORKER);
     kernel.user = WORKER;
     kernel.pidfd_error = ESRCH;
@@ -127,10 +121,9 @@ static void a_process_that_is_gone_is_not_signalled_by_its_number(void **state)
     assert_int_equal(kernel.signals + kernel.changes, 0);
 }
 
-static void the_signal_arrives_without_pidfd_send_signal(void **state)
+static void the_signal_arrives_without_pidfd_send_signal(void **)
 {
     static const int errors[] = { ENOSYS, EPERM };
-    (void)state;
     for (size_t i = 0; i < sizeof errors / sizeof *errors; i++) {
         put_process(WORKER);
         kernel.user = WORKER;

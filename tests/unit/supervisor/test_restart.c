@@ -15,10 +15,8 @@ struct script {
     int pauses;
 };
 
-static void fail_at_once(void *user, int keeper_fd)
+static void fail_at_once(void *, int)
 {
-    (void)user;
-    (void)keeper_fd;
 }
 
 static void on_log(void *user, const char *line)
@@ -48,21 +46,18 @@ static bool ends_the_run(int signal, bool in_application)
     return script.pauses == 1;
 }
 
-static void the_stop_signal_of_the_image_ends_the_run(void **state)
+static void the_stop_signal_of_the_image_ends_the_run(void **)
 {
-    (void)state;
     assert_true(ends_the_run(SIGUSR1, true));
 }
 
-static void an_interrupt_ends_the_run(void **state)
+static void an_interrupt_ends_the_run(void **)
 {
-    (void)state;
     assert_true(ends_the_run(SIGINT, false));
 }
 
-static void a_signal_for_the_worker_does_not_end_the_run(void **state)
+static void a_signal_for_the_worker_does_not_end_the_run(void **)
 {
-    (void)state;
     assert_false(ends_the_run(SIGUSR1, false));
     assert_false(ends_the_run(SIGUSR2, true));
 }

@@ -24,9 +24,8 @@ static int64_t at(int ms)
 #define EXPECT(field, ms) assert_int_equal((stop_times_of(&options, &facts, kill_at).field - ORIGIN_NS) / NS_PER_MS, ms)
 #define EXPECT_NONE(field) assert_int_equal(stop_times_of(&options, &facts, kill_at).field, INT64_MAX)
 
-static int begin_term(void **unused)
+static int begin_term(void **)
 {
-    (void)unused;
     options = supervisor_options_default();
     options.stop_timeout_ns = STOP * NS_PER_MS;
     options.outage_timeout_ns = OUTAGE * NS_PER_MS;

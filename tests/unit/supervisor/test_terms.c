@@ -61,7 +61,7 @@ int __wrap_signalfd(int fd, const sigset_t *mask, int flags)
 
 static struct supervisor_message await(int keeper_fd, enum supervisor_message_kind kind)
 {
-    struct supervisor_message m = { 0 };
+    struct supervisor_message m = {};
     while (m.kind != kind && m.kind != SUPERVISOR_WORK_STOPPED) {
         poll(&(struct pollfd){ .fd = keeper_fd, .events = POLLIN }, 1, -1);
         if (supervisor_receive(keeper_fd, &m) < 0)
@@ -71,9 +71,8 @@ static struct supervisor_message await(int keeper_fd, enum supervisor_message_ki
 }
 
 /* It never renews. */
-static void lead_once(void *user, int keeper_fd)
+static void lead_once(void *, int keeper_fd)
 {
-    (void)user;
     supervisor_send(keeper_fd, &start);
     *stopped = await(keeper_fd, SUPERVISOR_WORK_STOPPED);
     supervisor_send(keeper_fd, &(struct supervisor_message){ .kind = SUPERVISOR_DONE });
@@ -81,9 +80,8 @@ static void lead_once(void *user, int keeper_fd)
 
 /* ---- the reaper ---- */
 
-static int prepare(void **state)
+static int prepare(void **)
 {
-    (void)state;
     options = supervisor_options_default();
     options.use_cgroup = false;
     options.stop_timeout_ns = MINUTE_NS;
@@ -97,15 +95,14 @@ static enum supervisor_outcome run(supervisor_elector_fn *elector, const char *s
 {
     options.path = "/bin/sh";
     options.argv = (char *[]){ (char *)"sh", (char *)"-c", (char *)script, NULL };
-    *stopped = (struct supervisor_message){ 0 };
+    *stopped = (struct supervisor_message){};
     supervisor_run(&options, elector, NULL);
     options.argv = NULL;
-    return stopped->outcome;
+    return (enum supervisor_outcome)stopped->outcome;
 }
 
-static void nothing_is_executed_when_the_work_must_be_killed(void **state)
+static void nothing_is_executed_when_the_work_must_be_killed(void **)
 {
-    (void)state;
     child_clock_ns = start.kill_at_boot_ns - SUPERVISOR_KILL_LEAD_NS;
     assert_int_equal(run(lead_once, "true"), SUPERVISOR_ENDED);
     child_clock_ns++;
@@ -115,18 +112,16 @@ static void nothing_is_executed_when_the_work_must_be_killed(void **state)
     assert_int_equal(run(lead_once, "true"), SUPERVISOR_NOT_STARTED_LATE);
 }
 
-static void nothing_is_executed_after_the_latest_start(void **state)
+static void nothing_is_executed_after_the_latest_start(void **)
 {
-    (void)state;
     child_clock_ns = start.latest_start_boot_ns = start.kill_at_boot_ns - MINUTE_NS;
     assert_int_equal(run(lead_once, "true"), SUPERVISOR_ENDED);
     child_clock_ns++;
     assert_int_equal(run(lead_once, "true"), SUPERVISOR_NOT_STARTED_LATE);
 }
 
-static void the_worker_of_a_frozen_elector_gets_the_stop_signal(void **state)
+static void the_worker_of_a_frozen_elector_gets_the_stop_signal(void **)
 {
-    (void)state;
     for (int64_t term_ms = 0; term_ms <= 200; term_ms += 200) { /* it starts, and it runs */
         start.stop_at_boot_ns = clock_boot_ns() + term_ms * NS_PER_MS;
         assert_int_equal(run(lead_once, "exec sleep 20"), SUPERVISOR_OVERDUE);
@@ -136,9 +131,8 @@ static void the_worker_of_a_frozen_elector_gets_the_stop_signal(void **state)
 }
 
 /* It would not adopt the work of a dead keeper. */
-static void a_reaper_that_cannot_be_set_up_starts_nothing(void **state)
+static void a_reaper_that_cannot_be_set_up_starts_nothing(void **)
 {
-    (void)state;
     without_signalfd = getpid();
     assert_int_equal(run(lead_once, "true"), SUPERVISOR_OUTCOME_NONE);
 }

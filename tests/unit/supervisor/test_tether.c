@@ -43,15 +43,13 @@ static void assert_kills_if_closed_first(int end)
     assert_true(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL);
 }
 
-static void the_group_dies_if_the_read_end_closes_first(void **state)
+static void the_group_dies_if_the_read_end_closes_first(void **)
 {
-    (void)state;
     assert_kills_if_closed_first(0);
 }
 
-static void the_group_dies_if_the_write_end_closes_first(void **state)
+static void the_group_dies_if_the_write_end_closes_first(void **)
 {
-    (void)state;
     assert_kills_if_closed_first(1);
 }
 

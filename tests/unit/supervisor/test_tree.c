@@ -25,38 +25,35 @@
 
 enum { TURNS_MAX = 20000 };
 
-static void a_stat_line_is_parsed_behind_the_last_parenthesis(void **unused)
+static void a_stat_line_is_parsed_behind_the_last_parenthesis(void **)
 {
-    struct tree_process p = { 0 };
+    struct tree_process p = {};
 
-    (void)unused;
     assert_int_equal(tree_parse_stat("17 (a) S 1 (x) S 9) Z 42 17 17 0 -1 4194304 1 2 3 4 5 6 7 8 20 0 1 0 98765 1 2 3\n", &p), 0);
     assert_int_equal(p.parent, 42);
     assert_int_equal(p.start, 98765);
     assert_false(p.alive);
 }
 
-static void a_zombie_leader_with_threads_is_alive(void **unused)
+static void a_zombie_leader_with_threads_is_alive(void **)
 {
-    struct tree_process p = { 0 };
+    struct tree_process p = {};
 
-    (void)unused;
     assert_int_equal(tree_parse_stat("17 (a) Z 42 17 17 0 -1 4194304 1 2 3 4 5 6 7 8 20 0 3 0 98765 1 2 3\n", &p), 0);
     assert_true(p.alive);
 }
 
-static void nonsense_is_refused(void **unused)
+static void nonsense_is_refused(void **)
 {
     static const char *const texts[] = { "", "17", "17 (a", "17 (a) ", "17 (a) S", "17 (a) S x", "17 (a) S 1 2 3" };
-    struct tree_process p = { 0 };
+    struct tree_process p = {};
 
-    (void)unused;
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
         assert_int_equal(tree_parse_stat(texts[i], &p), -1);
 }
 
 /* A process that sleeps, and `depth` further below it. Writes the pid of each into the pipe. */
-static void __attribute__((noreturn)) sleep_in_a_chain(int depth, int pipe_fd, bool sessions)
+[[noreturn]] static void sleep_in_a_chain(int depth, int pipe_fd, bool sessions)
 {
     bool goes_on = true;
 
@@ -103,12 +100,11 @@ static void end_all(int proc_fd)
     fail_msg("the tree does not end");
 }
 
-static void descendants_are_found_at_every_depth(void **unused)
+static void descendants_are_found_at_every_depth(void **)
 {
     pid_t pids[6];
     int proc_fd = tree_open();
 
-    (void)unused;
     assert_true(proc_fd >= 0);
     assert_int_equal(tree_signal(proc_fd, getpid(), NULL, 0), 0);
     start_chain(5, true, pids);
@@ -120,12 +116,11 @@ static void descendants_are_found_at_every_depth(void **unused)
     close(proc_fd);
 }
 
-static void a_process_that_has_reused_a_pid_gets_no_signal(void **unused)
+static void a_process_that_has_reused_a_pid_gets_no_signal(void **)
 {
     pid_t pid;
     int proc_fd = tree_open(), status = 0;
 
-    (void)unused;
     start_chain(0, false, &pid);
     tree_signal_process(proc_fd, &(struct tree_process){ .pid = pid, .start = 1, .alive = true }, SIGKILL);
     kill(pid, SIGTERM);
@@ -134,13 +129,12 @@ static void a_process_that_has_reused_a_pid_gets_no_signal(void **unused)
     close(proc_fd);
 }
 
-static void the_quick_look_finds_them_too(void **unused)
+static void the_quick_look_finds_them_too(void **)
 {
     pid_t pids[6], others[2];
     struct tree_spared spared;
     int proc_fd = tree_open();
 
-    (void)unused;
     start_chain(1, false, others);
     assert_int_equal(tree_children(proc_fd, getpid(), &spared), 0);
     start_chain(5, true, pids);
@@ -157,13 +151,12 @@ static void the_quick_look_finds_them_too(void **unused)
     close(proc_fd);
 }
 
-static void a_spared_branch_is_left_alone(void **unused)
+static void a_spared_branch_is_left_alone(void **)
 {
     pid_t spared_pids[3], others[3];
     struct tree_spared spared;
     int proc_fd = tree_open();
 
-    (void)unused;
     start_chain(2, false, spared_pids);
     assert_int_equal(tree_children(proc_fd, getpid(), &spared), 0);
     assert_int_equal(spared.count, 1);
@@ -180,12 +173,11 @@ static void a_spared_branch_is_left_alone(void **unused)
     close(proc_fd);
 }
 
-static void orphans_come_up_to_the_subreaper(void **unused)
+static void orphans_come_up_to_the_subreaper(void **)
 {
     pid_t pids[3];
     int proc_fd = tree_open();
 
-    (void)unused;
     pid_t first = start_chain(2, true, pids);
     kill(first, SIGKILL);
     assert_int_equal(waitpid(first, NULL, 0), first);
@@ -197,12 +189,11 @@ static void orphans_come_up_to_the_subreaper(void **unused)
     close(proc_fd);
 }
 
-static void stopped_processes_are_killed_too(void **unused)
+static void stopped_processes_are_killed_too(void **)
 {
     pid_t pids[2];
     int proc_fd = tree_open();
 
-    (void)unused;
     start_chain(1, false, pids);
     assert_int_equal(tree_signal(proc_fd, getpid(), NULL, SIGSTOP), 2);
     end_all(proc_fd);
@@ -210,7 +201,7 @@ static void stopped_processes_are_killed_too(void **unused)
 }
 
 /* Forks for ever, each time ending the parent: a sweep has to catch up with it. */
-static void __attribute__((noreturn)) runs_away(int turns)
+[[noreturn]] static void runs_away(int turns)
 {
     for (; turns > 0; turns--)
         if (fork() > 0)
@@ -219,11 +210,10 @@ static void __attribute__((noreturn)) runs_away(int turns)
         pause();
 }
 
-static void a_runaway_is_caught(void **unused)
+static void a_runaway_is_caught(void **)
 {
     int proc_fd = tree_open();
 
-    (void)unused;
     for (int i = 0; i < 4; i++)
         if (fork() == 0)
             runs_away(500);
@@ -232,12 +222,11 @@ static void a_runaway_is_caught(void **unused)
 }
 
 /* Otherwise work that is not frozen could pass for frozen, and work that lives for dead. */
-static void processes_that_cannot_be_read_are_reported(void **unused)
+static void processes_that_cannot_be_read_are_reported(void **)
 {
     int proc_fd = tree_open();
     struct rlimit allowed, none;
 
-    (void)unused;
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &allowed), 0);
     none = (struct rlimit){ .rlim_cur = 0, .rlim_max = allowed.rlim_max };
     setrlimit(RLIMIT_NOFILE, &none);
@@ -252,10 +241,9 @@ static void processes_that_cannot_be_read_are_reported(void **unused)
 }
 
 /* A folder like /proc, with one process more than a scan has room for. */
-static void a_machine_with_too_many_processes_is_reported(void **unused)
+static void a_machine_with_too_many_processes_is_reported(void **)
 {
     char folder[] = "/dev/shm/leasehold-tree-XXXXXX", name[16]; /* on a disk this takes a minute */
-    (void)unused;
     if (!mkdtemp(folder))
         skip_forced("this machine has no /dev/shm to write");
     int fd = open(folder, O_RDONLY | O_DIRECTORY);
@@ -275,12 +263,11 @@ static void a_machine_with_too_many_processes_is_reported(void **unused)
 }
 
 /* While a path is followed, the kernel says ESRCH of a process that has just ended, and ENOENT a moment later. */
-static void a_process_that_ends_while_it_is_read_has_no_threads(void **unused)
+static void a_process_that_ends_while_it_is_read_has_no_threads(void **)
 {
     char name[32];
     pid_t thread, child = fork();
 
-    (void)unused;
     if (child == 0)
         for (;;)
             pause();
@@ -297,11 +284,10 @@ static void a_process_that_ends_while_it_is_read_has_no_threads(void **unused)
 }
 
 /* A folder stands in for /proc. Each process in it is a child of the one before. */
-static void the_order_of_the_listing_does_not_matter(void **unused)
+static void the_order_of_the_listing_does_not_matter(void **)
 {
     enum { ROOT = 100, COUNT = 20, STRIDE = 7 };
     char folder[] = "/tmp/leasehold-tree-XXXXXX", text[64];
-    (void)unused;
     close(tree_open()); /* it allocates the table of processes */
     assert_non_null(mkdtemp(folder));
     int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

@@ -7,9 +7,8 @@
 #include "wire/status.h"
 #include "wire/watch.h"
 
-static void versions_are_decimal_numbers(void **state)
+static void versions_are_decimal_numbers(void **)
 {
-    (void)state;
     uint64_t rv = 42;
     assert_int_equal(object_resource_version_parse("18446744073709551615", &rv), 0);
     assert_true(rv == UINT64_MAX);
@@ -48,9 +47,8 @@ static struct record_version author_in(const char *managers)
     return version;
 }
 
-static void author_is_the_client_that_changed_the_renew_time(void **state)
+static void author_is_the_client_that_changed_the_renew_time(void **)
 {
-    (void)state;
     assert_int_equal(author_in(ENTRY("leasehold", "01:07", SPEC)).author, RECORD_BY_LEASEHOLD);
     assert_int_equal(author_in(ENTRY("leasehold", "01:07", SPEC) "," ENTRY("flux", "03:00", LABEL)).author, RECORD_BY_LEASEHOLD);
     assert_int_equal(author_in(ENTRY("leasehold", "01:07", SPEC)).authored, 0); /* each of its renewals has its own timestamp */
@@ -63,9 +61,8 @@ static void author_is_the_client_that_changed_the_renew_time(void **state)
     assert_int_equal(author_in("7,{}").author, RECORD_WITHOUT_TIME);
 }
 
-static void objects_must_be_objects_without_duplicates(void **state)
+static void objects_must_be_objects_without_duplicates(void **)
 {
-    (void)state;
     json_t *object = NULL;
     assert_int_equal(object_parse("{\"a\":1,\"a\":2}", 13, &object), LEASEHOLD_ERR_PROTOCOL);
     assert_int_equal(object_parse("[]", 2, &object), LEASEHOLD_ERR_PROTOCOL);
@@ -81,9 +78,8 @@ static void objects_must_be_objects_without_duplicates(void **state)
     assert_null(object);
 }
 
-static void only_a_404_that_names_the_lock_says_that_it_is_absent(void **state)
+static void only_a_404_that_names_the_lock_says_that_it_is_absent(void **)
 {
-    (void)state;
     struct status s;
     const char *absent =
         "{\"kind\":\"Status\",\"apiVersion\":\"v1\",\"status\":\"Failure\",\"message\":\"leases.coordination.k8s.io \\\"g\\\" not found\","
@@ -110,9 +106,8 @@ static void only_a_404_that_names_the_lock_says_that_it_is_absent(void **state)
     assert_memory_equal(&s, &before, sizeof s);
 }
 
-static void a_name_that_does_not_fit_is_no_name(void **state)
+static void a_name_that_does_not_fit_is_no_name(void **)
 {
-    (void)state;
     char name[STATUS_WORD_MAX + 2];
     memset(name, 'g', sizeof name);
     name[STATUS_WORD_MAX + 1] = 0;
@@ -131,9 +126,8 @@ static void a_name_that_does_not_fit_is_no_name(void **state)
     json_decref(json);
 }
 
-static void long_messages_are_cut_and_clean(void **state)
+static void long_messages_are_cut_and_clean(void **)
 {
-    (void)state;
     json_t *json = json_pack("{s:s,s:s,s:s%}", "kind", "Status", "apiVersion", "v1", "message", "x", (size_t)1);
     char message[1000];
     memset(message, 'm', sizeof message - 1);
@@ -150,11 +144,10 @@ static void long_messages_are_cut_and_clean(void **state)
 static const char stream[] = "{\"type\":\"ADDED\",\"object\":{\"a\":\"}{\\\"\\\\\"}}\n\n{\"type\":\"NEW\",\"object\":{}}\n"
                              "{\"type\":\"BOOKMARK\",\"object\":{\"b\":[1,[2]]}}{\"type\":\"ERROR\",\"object\":{\"code\":410}}\r\n";
 
-static void a_stream_gives_the_same_events_under_any_cut(void **state)
+static void a_stream_gives_the_same_events_under_any_cut(void **)
 {
-    (void)state;
     for (size_t cut = 1; cut < sizeof stream; cut++) {
-        struct watch_decoder d = { 0 };
+        struct watch_decoder d = {};
         struct watch_event event;
         enum watch_type seen[8];
         size_t count = 0;
@@ -175,12 +168,11 @@ static void a_stream_gives_the_same_events_under_any_cut(void **state)
     }
 }
 
-static void what_is_no_watch_is_refused(void **state)
+static void what_is_no_watch_is_refused(void **)
 {
-    (void)state;
     const char *const bad[] = { "<html>", "[]", "{\"type\":7}", "{\"type\":\"ADDED\"}", "{\"type\":\"ADDED\",\"object\":[]}", "{]" };
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
-        struct watch_decoder d = { 0 };
+        struct watch_decoder d = {};
         struct watch_event event;
         assert_int_equal(watch_decoder_feed(&d, bad[i], strlen(bad[i])), 0);
         assert_int_equal(watch_decoder_next(&d, &event), LEASEHOLD_ERR_PROTOCOL);
@@ -188,10 +180,9 @@ static void what_is_no_watch_is_refused(void **state)
     }
 }
 
-static void after_an_error_a_stream_is_of_no_further_use(void **state)
+static void after_an_error_a_stream_is_of_no_further_use(void **)
 {
-    (void)state;
-    struct watch_decoder d = { 0 };
+    struct watch_decoder d = {};
     struct watch_event event;
     assert_int_equal(watch_decoder_feed(&d, "x", 1), 0);
     assert_int_equal(watch_decoder_next(&d, &event), LEASEHOLD_ERR_PROTOCOL);
@@ -217,7 +208,7 @@ static char *event_of(size_t size)
 
 static int decode_in_cuts(const char *text, size_t size, size_t cut)
 {
-    struct watch_decoder d = { 0 };
+    struct watch_decoder d = {};
     struct watch_event event;
     int result = 0;
     for (size_t at = 0; at < size && result == 0; at += cut) {
@@ -231,9 +222,8 @@ static int decode_in_cuts(const char *text, size_t size, size_t cut)
     return result;
 }
 
-static void the_limit_of_an_event_is_the_same_under_any_cut(void **state)
+static void the_limit_of_an_event_is_the_same_under_any_cut(void **)
 {
-    (void)state;
     static const size_t cuts[] = { 1, 16384, WATCH_EVENT_MAX };
     char *most = event_of(WATCH_EVENT_MAX), *more = event_of(WATCH_EVENT_MAX + 1);
     for (size_t i = 0; i < sizeof cuts / sizeof *cuts; i++) {
@@ -245,15 +235,14 @@ static void the_limit_of_an_event_is_the_same_under_any_cut(void **state)
 }
 
 /* Would take minutes if an event's bytes moved all that wait behind them. */
-static void many_events_in_one_piece_cost_their_bytes(void **state)
+static void many_events_in_one_piece_cost_their_bytes(void **)
 {
-    (void)state;
     static const char one[] = "{\"type\":\"ADDED\",\"object\":{}}\n";
     size_t count = WATCH_EVENT_MAX / (sizeof one - 1), seen = 0;
     char *many = malloc(count * (sizeof one - 1));
     for (size_t i = 0; i < count; i++)
         memcpy(many + i * (sizeof one - 1), one, sizeof one - 1);
-    struct watch_decoder d = { 0 };
+    struct watch_decoder d = {};
     struct watch_event event;
     assert_int_equal(watch_decoder_feed(&d, many, count * (sizeof one - 1)), 0);
     for (; watch_decoder_next(&d, &event) == 1; seen++)
@@ -268,10 +257,9 @@ static void many_events_in_one_piece_cost_their_bytes(void **state)
     free(many);
 }
 
-static void an_event_without_end_is_refused(void **state)
+static void an_event_without_end_is_refused(void **)
 {
-    (void)state;
-    struct watch_decoder d = { 0 };
+    struct watch_decoder d = {};
     struct watch_event event;
     int result = 0;
     char piece[4096];
@@ -286,9 +274,8 @@ static void an_event_without_end_is_refused(void **state)
     watch_decoder_free(&d);
 }
 
-static void paths_are_encoded_and_bounded(void **state)
+static void paths_are_encoded_and_bounded(void **)
 {
-    (void)state;
     char path[REQUEST_PATH_MAX];
     assert_true(request_lock_path(&dialect_lease, "ns", "a.b", path, sizeof path) > 0);
     assert_string_equal(path, "/apis/coordination.k8s.io/v1/namespaces/ns/leases/a.b");
@@ -316,9 +303,8 @@ static void paths_are_encoded_and_bounded(void **state)
     assert_int_equal(request_lock_path(&dialect_lease, "ns", name, path, sizeof path), LEASEHOLD_ERR_LIMIT);
 }
 
-static void event_lines_have_every_key(void **state)
+static void event_lines_have_every_key(void **)
 {
-    (void)state;
     size_t size;
     char *line = event_line_format(
         &(struct event_line){ .event = "warning", .group = "g", .identity = "a\xff", .reason = "x\ny", .wall_us = 0, .boottime_ns = 5 },

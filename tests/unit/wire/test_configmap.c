@@ -35,9 +35,8 @@ static struct record read_text(const char *text)
 /* 2017-08-08T14:43:24Z */
 #define STAMP_US INT64_C(1502203404000000)
 
-static void a_group_that_is_not_there_is_absent(void **state)
+static void a_group_that_is_not_there_is_absent(void **)
 {
-    (void)state;
     const char *const without[] = {
         CONFIGMAP(""),
         CONFIGMAP(",\"data\":null"),
@@ -53,9 +52,8 @@ static void a_group_that_is_not_there_is_absent(void **state)
     assert_int_equal(r.kind, RECORD_ABSENT);
 }
 
-static void every_form_of_the_stamp_is_read(void **state)
+static void every_form_of_the_stamp_is_read(void **)
 {
-    (void)state;
     const char *const forms[] = {
         HELD("2017-08-08T14:43:24Z"),      HELD("2017-08-08T16:43:24+02"),    HELD("2017-08-08T17:13:24+0230"),
         HELD("2017-08-08T17:13:24+02:30"), HELD("2017-08-08T09:43:24-05"),    HELD("2017-08-08T09:13:24-05:30"),
@@ -72,9 +70,8 @@ static void every_form_of_the_stamp_is_read(void **state)
     }
 }
 
-static void half_a_record_and_garbage_are_unreadable_and_a_change_of_them_is_a_change(void **state)
+static void half_a_record_and_garbage_are_unreadable_and_a_change_of_them_is_a_change(void **)
 {
-    (void)state;
     const char *const bad[] = {
         DATA("\"leader.pod.g\":\"a\""),
         DATA("\"leader.timestamp.g\":\"2017-08-08T14:43:24Z\""),
@@ -101,9 +98,8 @@ static void half_a_record_and_garbage_are_unreadable_and_a_change_of_them_is_a_c
     assert_true(read_text(bad[12]).mark.present); /* a term of ours may be behind it */
 }
 
-static void the_mark_says_what_the_record_cannot(void **state)
+static void the_mark_says_what_the_record_cannot(void **)
 {
-    (void)state;
     struct record r = read_text(DATA("\"leader.pod.g\":\"a\",\"leader.timestamp.g\":\"2017-08-08T14:43:24Z\"," MARK("false")));
     assert_true(r.mark.names_holder);
     assert_int_equal(r.duration_ms, 20000);
@@ -118,9 +114,8 @@ static void the_mark_says_what_the_record_cannot(void **state)
     assert_true(r.acquire_us == 0);
 }
 
-static void a_release_is_an_emptied_record_with_the_mark(void **state)
+static void a_release_is_an_emptied_record_with_the_mark(void **)
 {
-    (void)state;
     struct record r = read_text(DATA("\"leader.pod.g\":\"\"," MARK("true")));
     assert_int_equal(r.kind, RECORD_EMPTIED);
     assert_true(r.mark.released);
@@ -157,9 +152,8 @@ static struct record own_release(void)
     return r;
 }
 
-static void what_is_written_reads_back(void **state)
+static void what_is_written_reads_back(void **)
 {
-    (void)state;
     const struct record written[] = { own_record(), own_release() };
     for (int i = 0; i < 2; i++) {
         json_t *object = dialect_new_object(d, "default", "leaders");
@@ -172,9 +166,8 @@ static void what_is_written_reads_back(void **state)
 }
 
 /* Else the object would keep its version, and with it a write that was made before this one could still land. */
-static void two_releases_differ_in_a_byte(void **state)
+static void two_releases_differ_in_a_byte(void **)
 {
-    (void)state;
     json_t *object = dialect_new_object(d, "default", "leaders");
     struct record first = own_release(), second = own_release();
     first.acquire_us = first.renew_us = STAMP_US;
@@ -192,9 +185,8 @@ static const char *datum(const json_t *object, const char *key)
     return json_string_value(json_object_get(json_object_get(object, "data"), key));
 }
 
-static void a_release_is_free_to_camel_too(void **state)
+static void a_release_is_free_to_camel_too(void **)
 {
-    (void)state;
     json_t *object = parse(HELD("2017-08-08T14:43:24Z"));
     struct record release = own_release();
     assert_int_equal(d->put(object, "g", &release, "reports-1"), 0);
@@ -203,9 +195,8 @@ static void a_release_is_free_to_camel_too(void **state)
     json_decref(object);
 }
 
-static void stamps_are_whole_seconds_in_utc_rounded_up(void **state)
+static void stamps_are_whole_seconds_in_utc_rounded_up(void **)
 {
-    (void)state;
     static const struct {
         int64_t us;
         const char *text;
@@ -223,9 +214,8 @@ static void stamps_are_whole_seconds_in_utc_rounded_up(void **state)
     }
 }
 
-static void everything_else_survives_a_write(void **state)
+static void everything_else_survives_a_write(void **)
 {
-    (void)state;
     static const char text[] =
         "{\"apiVersion\":\"v1\",\"kind\":\"ConfigMap\",\"metadata\":{\"name\":\"leaders\",\"uid\":\"u\",\"resourceVersion\":\"7\","
         "\"labels\":{\"team\":\"x\"},\"annotations\":{\"note\":\"n\"},\"finalizers\":[\"f\"],\"ownerReferences\":[{\"name\":\"o\"}]},"
@@ -245,9 +235,8 @@ static void everything_else_survives_a_write(void **state)
     json_decref(before);
 }
 
-static void an_elector_without_a_mark_leaves_ours(void **state)
+static void an_elector_without_a_mark_leaves_ours(void **)
 {
-    (void)state;
     json_t *object = parse(DATA("\"leader.pod.g\":\"a\",\"leader.timestamp.g\":\"2017-08-08T14:43:24Z\"," MARK("false")));
     char *before = strdup(datum(object, "leasehold.term.g"));
     struct record r = own_record();
@@ -258,9 +247,8 @@ static void an_elector_without_a_mark_leaves_ours(void **state)
     json_decref(object);
 }
 
-static void a_new_object_has_camels_labels(void **state)
+static void a_new_object_has_camels_labels(void **)
 {
-    (void)state;
     json_t *object = dialect_new_object(d, "default", "leaders");
     const json_t *labels = json_object_get(json_object_get(object, "metadata"), "labels");
     assert_string_equal(json_string_value(json_object_get(labels, "provider")), "camel");
@@ -270,9 +258,8 @@ static void a_new_object_has_camels_labels(void **state)
     assert_ptr_equal(dialect_find("configmap"), d);
 }
 
-static void group_names_fit_into_a_key(void **state)
+static void group_names_fit_into_a_key(void **)
 {
-    (void)state;
     char sentence[400], longest[300];
     memset(longest, 'g', sizeof longest);
     longest[253 - 17] = '\0';
@@ -294,9 +281,8 @@ static void group_names_fit_into_a_key(void **state)
 #define ANNOTATED(value)                                                                                                                   \
     "{\"metadata\":{\"name\":\"leaders\",\"annotations\":{\"control-plane.alpha.kubernetes.io/leader\":\"" value "\"}}}"
 
-static void locks_that_nobody_of_us_may_stand_for_are_refused(void **state)
+static void locks_that_nobody_of_us_may_stand_for_are_refused(void **)
 {
-    (void)state;
     static const struct {
         const struct dialect *dialect;
         const char *object, *says; /* NULL: not refused */
@@ -344,9 +330,8 @@ static void count(void *user, const char *group)
     strcat(seen, " ");
 }
 
-static void all_groups_of_an_object_are_found(void **state)
+static void all_groups_of_an_object_are_found(void **)
 {
-    (void)state;
     char seen[100] = "";
     json_t *object = parse(DATA("\"leader.pod.a\":\"x\",\"leader.pod.\":\"none\",\"leader.timestamp.b\":\"x\",\"leader.pod.c.d\":\"\""));
     d->each_group(object, count, seen);
@@ -357,9 +342,8 @@ static void all_groups_of_an_object_are_found(void **state)
     json_decref(object);
 }
 
-static void large_objects_are_told_of(void **state)
+static void large_objects_are_told_of(void **)
 {
-    (void)state;
     static const struct {
         const char *kind;
         size_t bytes;
@@ -380,9 +364,8 @@ static void large_objects_are_told_of(void **state)
 }
 
 /* A write that changes nothing but a number must not be told of again. */
-static void the_sentence_about_a_large_object_stays_the_same(void **state)
+static void the_sentence_about_a_large_object_stays_the_same(void **)
 {
-    (void)state;
     char first[400], second[400];
     assert_true(dialect_is_large(300 * 1024, "ConfigMap", "leaders", first, sizeof first));
     assert_true(dialect_is_large(310 * 1024, "ConfigMap", "leaders", second, sizeof second));
@@ -410,9 +393,8 @@ static json_int_t reserved(int groups, const char *mark, const char *pod)
     return size;
 }
 
-static void a_new_group_leaves_room_for_what_the_others_will_add(void **state)
+static void a_new_group_leaves_room_for_what_the_others_will_add(void **)
 {
-    (void)state;
     enum { GROUPS = 4000, TOKEN = sizeof ",\\\"token\\\":\\\"18446744073709551615\\\"" - 1 };
     static const char long_mark[] = "{\"holder\":\"a\",\"nonce\":\"deadbeef12345678\",\"transitions\":4,\"leaseDurationMs\":20000,"
                                     "\"released\":false,\"acquired\":\"2017-08-08T14:43:20.000000Z\"}";

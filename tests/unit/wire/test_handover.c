@@ -9,9 +9,8 @@
 #include "wire/note.h"
 #include "wire/tries.h"
 
-static void requests_survive_being_written(void **state)
+static void requests_survive_being_written(void **)
 {
-    (void)state;
     struct handover all[] = { { .token = 1 },
                               { .token = UINT64_MAX, .to = "reports-1_0f" },
                               { .token = 1795434443809008, .to = "\xc3\xa4 b" } },
@@ -26,9 +25,8 @@ static void requests_survive_being_written(void **state)
     }
 }
 
-static void offers_survive_being_written(void **state)
+static void offers_survive_being_written(void **)
 {
-    (void)state;
     struct handover all[] = {
         { .offer = { .token = 7, .id = "9c", .to = "b" } },
         { .offer = { .token = 7, .id = "9c", .to = "b", .answer = HANDOVER_ACCEPTED, .by = "b_0f" } },
@@ -49,9 +47,8 @@ static void offers_survive_being_written(void **state)
 }
 
 /* The version of an object in which the term was seen: at least its token, and below the token of any later term. */
-static void a_version_stands_for_the_token(void **state)
+static void a_version_stands_for_the_token(void **)
 {
-    (void)state;
     assert_true(handover_is_about(7, false, 7));
     assert_false(handover_is_about(8, false, 7));
     assert_true(handover_is_about(7, true, 7));
@@ -60,9 +57,8 @@ static void a_version_stands_for_the_token(void **state)
 }
 
 /* An elector that knows requests only: without a token of its own the text is none. */
-static void an_offer_alone_is_no_request(void **state)
+static void an_offer_alone_is_no_request(void **)
 {
-    (void)state;
     const struct handover h = { .offer = { .token = 7, .id = "9c", .to = "b" } };
     char *text = handover_format(&h);
     json_t *json = json_loads(text, 0, NULL);
@@ -72,9 +68,8 @@ static void an_offer_alone_is_no_request(void **state)
     free(text);
 }
 
-static void half_an_offer_is_none(void **state)
+static void half_an_offer_is_none(void **)
 {
-    (void)state;
     static const char *const bad[] = { "{\"offer\":{}}",
                                        "{\"offer\":\"b\"}",
                                        "{\"offer\":{\"token\":\"7\",\"id\":\"9c\"}}",
@@ -90,9 +85,8 @@ static void half_an_offer_is_none(void **state)
     assert_int_equal(h.offer.token, 0);
 }
 
-static void what_is_no_request_is_none(void **state)
+static void what_is_no_request_is_none(void **)
 {
-    (void)state;
     static const char *const bad[] = { NULL,
                                        "",
                                        "x",
@@ -117,9 +111,8 @@ static void what_is_no_request_is_none(void **state)
     assert_false(handover_parse(text, &h)); /* longer than an identity */
 }
 
-static void a_pod_means_its_candidate(void **state)
+static void a_pod_means_its_candidate(void **)
 {
-    (void)state;
     const struct handover h = { .token = 1, .to = "web-0" };
     assert_true(handover_means(h.to, "web-0"));
     assert_true(handover_means(h.to, "web-0_1f3a"));
@@ -129,9 +122,8 @@ static void a_pod_means_its_candidate(void **state)
     assert_false(handover_means(h.to, "web"));
 }
 
-static void each_dialect_finds_what_its_patch_puts_there(void **state)
+static void each_dialect_finds_what_its_patch_puts_there(void **)
 {
-    (void)state;
     static const struct dialect *const dialects[] = { &dialect_lease, &dialect_configmap };
     for (size_t i = 0; i < 2; i++) {
         const char *name = dialects[i]->handover_note;
@@ -152,9 +144,8 @@ static void each_dialect_finds_what_its_patch_puts_there(void **state)
     }
 }
 
-static void tries_survive_being_written(void **state)
+static void tries_survive_being_written(void **)
 {
-    (void)state;
     static const char *const bad[] = {
         "", "7", "{}", "{\"count\":1}", "{\"count\":0,\"acquireTime\":\"2026-12-24T05:17:07Z\"}", "{\"count\":1,\"acquireTime\":\"soon\"}"
     };

@@ -17,9 +17,8 @@ static struct record read_text(const char *text)
 
 #define SPEC(spec) "{\"apiVersion\":\"coordination.k8s.io/v1\",\"kind\":\"Lease\",\"metadata\":{\"name\":\"g\"},\"spec\":" spec "}"
 
-static void records_of_real_electors_are_read(void **state)
+static void records_of_real_electors_are_read(void **)
 {
-    (void)state;
     struct record r =
         read_text(SPEC("{\"holderIdentity\":\"a\",\"leaseDurationSeconds\":15,\"acquireTime\":\"2026-11-23T03:17:08.948438Z\","
                        "\"renewTime\":\"2026-11-23T03:17:43.245925Z\",\"leaseTransitions\":3}"));
@@ -46,9 +45,8 @@ static void records_of_real_electors_are_read(void **state)
     assert_int_equal(r.kind, RECORD_EMPTIED);
 }
 
-static void garbage_in_any_field_is_unreadable_and_a_change_of_it_is_a_change(void **state)
+static void garbage_in_any_field_is_unreadable_and_a_change_of_it_is_a_change(void **)
 {
-    (void)state;
     const char *const bad[] = {
         SPEC("[]"),
         SPEC("\"x\""),
@@ -76,9 +74,8 @@ static void garbage_in_any_field_is_unreadable_and_a_change_of_it_is_a_change(vo
     assert_int_equal(zero.duration_ms, 0);
 }
 
-static void long_holders_are_cut_and_still_told_apart(void **state)
+static void long_holders_are_cut_and_still_told_apart(void **)
 {
-    (void)state;
     char text[2000], name[400];
     for (int i = 0; i < 2; i++) {
         memset(name, 'x', sizeof name);
@@ -111,9 +108,8 @@ static struct record own_record(void)
     return r;
 }
 
-static void everything_else_in_the_object_survives_a_write(void **state)
+static void everything_else_in_the_object_survives_a_write(void **)
 {
-    (void)state;
     const char *text =
         "{\"apiVersion\":\"coordination.k8s.io/"
         "v1\",\"kind\":\"Lease\",\"metadata\":{\"name\":\"g\",\"uid\":\"u\",\"resourceVersion\":\"7\","
@@ -141,9 +137,8 @@ static void everything_else_in_the_object_survives_a_write(void **state)
     json_decref(before);
 }
 
-static void release_has_the_form_of_client_go_and_a_mark(void **state)
+static void release_has_the_form_of_client_go_and_a_mark(void **)
 {
-    (void)state;
     struct record r = own_record(), again;
     r.kind = RECORD_EMPTIED;
     memset(r.holder, 0, sizeof r.holder);
@@ -161,9 +156,8 @@ static void release_has_the_form_of_client_go_and_a_mark(void **state)
     json_decref(object);
 }
 
-static void null_where_an_object_belongs_is_written_over(void **state)
+static void null_where_an_object_belongs_is_written_over(void **)
 {
-    (void)state;
     const char *text =
         "{\"apiVersion\":\"coordination.k8s.io/v1\",\"kind\":\"Lease\",\"metadata\":{\"name\":\"g\",\"annotations\":null},\"spec\":null}";
     json_t *object = NULL;
@@ -175,9 +169,8 @@ static void null_where_an_object_belongs_is_written_over(void **state)
     json_decref(object);
 }
 
-static void marks_that_cannot_be_read_do_not_count(void **state)
+static void marks_that_cannot_be_read_do_not_count(void **)
 {
-    (void)state;
     const char *const marks[] = {
         "",
         "x",
@@ -210,9 +203,8 @@ static void marks_that_cannot_be_read_do_not_count(void **state)
     assert_int_equal(r.mark.nonce, 0x0123456789abcdef);
 }
 
-static void heirs_are_written_and_read(void **state)
+static void heirs_are_written_and_read(void **)
 {
-    (void)state;
     struct record written = { .kind = RECORD_HELD, .holder = "a", .duration_ms = 60000, .renew_us = 1000000, .acquire_us = 1000000 };
     written.mark = (struct record_mark){
         .present = true, .names_holder = true, .nonce = 7, .duration_ms = 60000, .heir_lease_ms = 15000, .heir = { 0xb0b, 0xca7 }
@@ -225,9 +217,8 @@ static void heirs_are_written_and_read(void **state)
     json_decref(object);
 }
 
-static void what_the_fields_cannot_hold_is_still_told_apart(void **state)
+static void what_the_fields_cannot_hold_is_still_told_apart(void **)
 {
-    (void)state;
 #define MARKED(mark) "{\"metadata\":{\"annotations\":{\"leasehold.dev/term\":" mark "}},\"spec\":{\"holderIdentity\":\"a\"}}"
     const char *const pairs[][2] = {
         { SPEC("{\"holderIdentity\":\"a\",\"renewTime\":\"2026-11-23T03:17:43.2459251Z\"}"),
@@ -253,9 +244,8 @@ static void what_the_fields_cannot_hold_is_still_told_apart(void **state)
     assert_int_equal(a.rest, 0);
 }
 
-static void an_unreadable_record_keeps_its_count_and_its_mark_matters(void **state)
+static void an_unreadable_record_keeps_its_count_and_its_mark_matters(void **)
 {
-    (void)state;
     struct record a =
         read_text("{\"metadata\":{\"annotations\":{\"leasehold.dev/term\":\"x\"}},\"spec\":{\"holderIdentity\":7,\"leaseTransitions\":9}}");
     struct record b =
@@ -269,9 +259,8 @@ static void an_unreadable_record_keeps_its_count_and_its_mark_matters(void **sta
     assert_int_equal(read_text(SPEC("{\"holderIdentity\":\"a\",\"leaseTransitions\":-1}")).kind, RECORD_UNREADABLE);
 }
 
-static void what_a_record_does_not_say_is_not_written(void **state)
+static void what_a_record_does_not_say_is_not_written(void **)
 {
-    (void)state;
     struct record r = { .kind = RECORD_HELD, .holder = "a" }, again;
     const char *text =
         SPEC("{\"holderIdentity\":\"z\",\"leaseDurationSeconds\":15,\"renewTime\":\"2026-11-23T03:17:43Z\",\"acquireTime\":null}");
@@ -288,9 +277,8 @@ static void what_a_record_does_not_say_is_not_written(void **state)
     assert_int_equal(again.kind, RECORD_ABSENT);
 }
 
-static void a_record_without_a_mark_leaves_the_mark_that_is_there(void **state)
+static void a_record_without_a_mark_leaves_the_mark_that_is_there(void **)
 {
-    (void)state;
     struct record ours = own_record(), other = { .kind = RECORD_HELD, .holder = "z", .duration_ms = 14001 }, again;
     json_t *object = dialect_new_object(&dialect_lease, "ns", "g");
     assert_int_equal(dialect_lease.put(object, "g", &ours, ours.holder), 0);
@@ -302,9 +290,8 @@ static void a_record_without_a_mark_leaves_the_mark_that_is_there(void **state)
     json_decref(object);
 }
 
-static void the_mark_is_written_as_documented_and_its_token_read_in_both_forms(void **state)
+static void the_mark_is_written_as_documented_and_its_token_read_in_both_forms(void **)
 {
-    (void)state;
     struct record_mark mark = own_record().mark, again;
     mark.token = UINT64_MAX;
     char *text = mark_format(&mark, "a\"b", 0);
@@ -321,9 +308,8 @@ static void the_mark_is_written_as_documented_and_its_token_read_in_both_forms(v
     assert_true(again.nonce == mark.nonce);
 }
 
-static void a_nul_byte_in_a_strangers_annotation_survives(void **state)
+static void a_nul_byte_in_a_strangers_annotation_survives(void **)
 {
-    (void)state;
     const char *text = "{\"metadata\":{\"annotations\":{\"n\":\"a\\u0000b\"}},\"spec\":{\"holderIdentity\":\"a\"}}";
     json_t *object = NULL;
     size_t size;

@@ -40,9 +40,8 @@ static bool can_be_short(json_t *object)
     return result;
 }
 
-static void a_list_of_electors_can_be_short(void **state)
+static void a_list_of_electors_can_be_short(void **)
 {
-    (void)state;
     assert_true(can_be_short(lease_with(OURS)));
     assert_true(can_be_short(lease_with(UPDATE("leasehold", TERM "," SHORT))));
     assert_true(
@@ -52,9 +51,8 @@ static void a_list_of_electors_can_be_short(void **state)
     assert_true(can_be_short(lease_with(UPDATE("leasehold", METADATA("\"f:annotations\":{\"f:leasehold.dev/named\":{}}") "," SPEC))));
 }
 
-static void what_others_need_stays(void **state)
+static void what_others_need_stays(void **)
 {
-    (void)state;
     static const char *const lists[] = {
         "",
         "7",
@@ -84,9 +82,8 @@ static void what_others_need_stays(void **state)
     assert_false(can_be_short(object_with("example.com/v1", "Lease", OURS)));
 }
 
-static void the_next_write_sends_who_renews_and_no_more(void **state)
+static void the_next_write_sends_who_renews_and_no_more(void **)
 {
-    (void)state;
     struct record_version version = { .resource_version = 7 };
     json_t *object = lease_with(UPDATE("elector", "\"f:spec\":{\"f:holderIdentity\":{}}") "," OURS);
     json_t *expected = lease_with(UPDATE("leasehold", SHORT));
@@ -103,10 +100,9 @@ static void the_next_write_sends_who_renews_and_no_more(void **state)
     json_decref(expected);
 }
 
-static void a_list_that_stays_is_not_sent(void **state)
+static void a_list_that_stays_is_not_sent(void **)
 {
-    (void)state;
-    struct record_version version = { 0 };
+    struct record_version version = {};
     json_t *object = lease_with(OURS "," UPDATE("kubectl-label", METADATA("\"f:labels\":{\"f:team\":{}}")));
     managers_extract(object, &version);
     assert_null(json_object_get(json_object_get(object, "metadata"), "managedFields"));
@@ -114,10 +110,9 @@ static void a_list_that_stays_is_not_sent(void **state)
     json_decref(object);
 }
 
-static void the_first_list_names_no_author_and_fits_into_protobuf(void **state)
+static void the_first_list_names_no_author_and_fits_into_protobuf(void **)
 {
-    (void)state;
-    struct record_version version = { 0 };
+    struct record_version version = {};
     size_t size = 0;
     json_t *object = lease_with(""), *sent = NULL;
     json_object_set_new(json_object_get(object, "spec"), "renewTime", json_string("2026-12-20T02:01:07.000000Z"));
@@ -134,10 +129,9 @@ static void the_first_list_names_no_author_and_fits_into_protobuf(void **state)
 }
 
 /* The server notes who has changed which key, but not who wrote the same timestamp again. */
-static void a_configmap_names_no_author(void **state)
+static void a_configmap_names_no_author(void **)
 {
-    (void)state;
-    struct record_version version = { 0 };
+    struct record_version version = {};
     json_t *object = NULL;
     static const char text[] = "{\"metadata\":{\"managedFields\":[" UPDATE("leasehold", "\"f:data\":{\"f:leader.pod.g\":{}}") "]}}";
     assert_int_equal(object_parse(text, sizeof text - 1, &object), 0);

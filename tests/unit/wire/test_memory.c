@@ -83,7 +83,7 @@ static int put(void)
 static int decode(void)
 {
     static const char bytes[] = "{\"type\":\"ADDED\",\"object\":{\"a\":[1,2]}}";
-    struct watch_decoder d = { 0 };
+    struct watch_decoder d = {};
     struct watch_event event;
     assert_int_equal(watch_decoder_feed(&d, bytes, sizeof bytes - 1), 0);
     int result = watch_decoder_next(&d, &event);
@@ -104,34 +104,29 @@ static int write_line(void)
     return 0;
 }
 
-static void parsing_says_when_memory_runs_out(void **state)
+static void parsing_says_when_memory_runs_out(void **)
 {
-    (void)state;
     with_ever_more_memory(parse);
     with_ever_more_memory(parse_protobuf);
 }
 
-static void putting_says_when_memory_runs_out(void **state)
+static void putting_says_when_memory_runs_out(void **)
 {
-    (void)state;
     with_ever_more_memory(put);
 }
 
-static void a_watch_says_when_memory_runs_out(void **state)
+static void a_watch_says_when_memory_runs_out(void **)
 {
-    (void)state;
     with_ever_more_memory(decode);
 }
 
-static void an_event_line_says_when_memory_runs_out(void **state)
+static void an_event_line_says_when_memory_runs_out(void **)
 {
-    (void)state;
     with_ever_more_memory(write_line);
 }
 
-static void a_record_is_read_in_any_case(void **state)
+static void a_record_is_read_in_any_case(void **)
 {
-    (void)state;
     json_t *object = NULL;
     assert_int_equal(object_parse(object_text_bytes, sizeof object_text_bytes - 1, &object), 0);
     json_set_alloc_funcs(limited_malloc, free);

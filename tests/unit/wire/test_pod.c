@@ -13,9 +13,8 @@ static const char real[] =
 
 static json_t *object;
 
-static int end(void **state)
+static int end(void **)
 {
-    (void)state;
     json_decref(object);
     object = NULL;
     return 0;
@@ -33,9 +32,8 @@ static int read_with(const char *from, const char *to, struct pod *ret)
     return pod_read(object, ret);
 }
 
-static void a_pod_of_a_real_server(void **state)
+static void a_pod_of_a_real_server(void **)
 {
-    (void)state;
     struct pod pod;
     assert_int_equal(read_with("reports-0", "reports-0", &pod), 0);
     assert_string_equal(pod.name, "reports-0");
@@ -52,9 +50,8 @@ static void a_pod_of_a_real_server(void **state)
     assert_int_equal(read_with("\"kind\":\"Pod\",\"apiVersion\":\"v1\",", "", &pod), 0);
 }
 
-static void a_pod_that_was_just_made(void **state)
+static void a_pod_that_was_just_made(void **)
 {
-    (void)state;
     static const char bare[] = "{\"metadata\":{\"name\":\"a\",\"uid\":\"u\",\"resourceVersion\":\"1\"}}";
     struct pod pod;
     assert_int_equal(object_parse(bare, strlen(bare), &object), 0);
@@ -66,9 +63,8 @@ static void a_pod_that_was_just_made(void **state)
     assert_false(pod.ready || pod.terminating);
 }
 
-static void every_phase_has_its_word(void **state)
+static void every_phase_has_its_word(void **)
 {
-    (void)state;
     static const char *const words[] = { "Unknown", "Pending", "Running", "Succeeded", "Failed" };
     struct pod pod;
     for (int i = 0; i < MEMBER_PHASES; i++) {
@@ -79,9 +75,8 @@ static void every_phase_has_its_word(void **state)
     assert_int_equal(pod.phase, MEMBER_PHASE_UNKNOWN);
 }
 
-static void ready_is_what_the_condition_says(void **state)
+static void ready_is_what_the_condition_says(void **)
 {
-    (void)state;
     struct pod pod;
     static const char ready[] = "{\"type\":\"Ready\",\"status\":\"True\"";
     assert_int_equal(read_with(ready, "{\"type\":\"Ready\",\"status\":\"False\"", &pod), 0);
@@ -94,9 +89,8 @@ static void ready_is_what_the_condition_says(void **state)
     assert_true(pod.ready);
 }
 
-static void garbage_is_not_there(void **state)
+static void garbage_is_not_there(void **)
 {
-    (void)state;
     char node[MEMBER_NODE_MAX + 40];
     struct pod pod;
     assert_int_equal(read_with("\"podIP\":\"10.1.2.3\"", "\"podIP\":\"evil.example\"", &pod), 0);
@@ -122,9 +116,8 @@ static void refuses(const char *from, const char *to)
     assert_memory_equal(&pod, &before, sizeof pod);
 }
 
-static void what_is_no_pod_is_refused(void **state)
+static void what_is_no_pod_is_refused(void **)
 {
-    (void)state;
     refuses("\"kind\":\"Pod\"", "\"kind\":\"Lease\"");
     refuses("\"apiVersion\":\"v1\"", "\"apiVersion\":\"v2\"");
     refuses("reports-0", "");
@@ -143,9 +136,8 @@ static int parse(const char *text, struct pod_list *ret)
     return pod_list_parse(text, strlen(text), ret);
 }
 
-static void lists_have_a_version_and_pages(void **state)
+static void lists_have_a_version_and_pages(void **)
 {
-    (void)state;
     struct pod_list list;
     assert_int_equal(parse("{\"kind\":\"PodList\",\"apiVersion\":\"v1\",\"metadata\":{\"resourceVersion\":\"9\",\"continue\":\"abc\"},"
                            "\"items\":[{\"metadata\":{\"name\":\"a\"}},{}]}",
@@ -164,9 +156,8 @@ static void lists_have_a_version_and_pages(void **state)
     pod_list_clear(&list);
 }
 
-static void what_is_no_list_is_refused(void **state)
+static void what_is_no_list_is_refused(void **)
 {
-    (void)state;
     static const char *const bad[] = {
         "",
         "[]",
@@ -193,9 +184,8 @@ static void what_is_no_list_is_refused(void **state)
     }
 }
 
-static void paths_are_encoded(void **state)
+static void paths_are_encoded(void **)
 {
-    (void)state;
     char path[POD_PATH_MAX], most[1025], token[POD_CONTINUE_MAX + 1];
     assert_true(pod_list_path("default", "", "", path, sizeof path) > 0);
     assert_string_equal(path, "/api/v1/namespaces/default/pods?limit=250");

@@ -101,10 +101,9 @@ static struct bytes lease_with(const struct bytes *spec)
     return b;
 }
 
-static void a_lease_as_an_elector_sends_it(void **state)
+static void a_lease_as_an_elector_sends_it(void **)
 {
     struct bytes meta = { .used = 0 }, spec = { .used = 0 }, time = { .used = 0 }, lease = { .used = 0 }, entry = { .used = 0 }, b;
-    (void)state;
     text(&entry, 1, "app");
     text(&entry, 2, "x");
     text(&meta, 1, "lock");
@@ -132,11 +131,10 @@ static void a_lease_as_an_elector_sends_it(void **state)
               "\"renewTime\":\"2025-11-24T16:00:00.123456Z\",\"leaseTransitions\":0}}");
 }
 
-static void maps_bytes_and_raw_json(void **state)
+static void maps_bytes_and_raw_json(void **)
 {
     struct bytes entry = { .used = 0 }, binary = { .used = 0 }, raw = { .used = 0 }, fields = { .used = 0 }, time = { .used = 0 };
     struct bytes meta = { .used = 0 }, map = { .used = 0 }, b;
-    (void)state;
     text(&entry, 1, "empty");
     text(&binary, 1, "b");
     data(&binary, 2, "\0\xff\xfe\x01", 4);
@@ -157,10 +155,9 @@ static void maps_bytes_and_raw_json(void **state)
               "\"immutable\":false}");
 }
 
-static void options_of_any_group(void **state)
+static void options_of_any_group(void **)
 {
     struct bytes options = { .used = 0 }, b;
-    (void)state;
     number(&options, 1, 0);
     text(&options, 4, "Background");
     envelope(&b, "coordination.k8s.io/v1", "DeleteOptions", &options);
@@ -168,10 +165,9 @@ static void options_of_any_group(void **state)
               "\"propagationPolicy\":\"Background\"}");
 }
 
-static void what_is_not_known_is_refused(void **state)
+static void what_is_not_known_is_refused(void **)
 {
     struct bytes spec = { .used = 0 }, lease = { .used = 0 }, b;
-    (void)state;
     text(&spec, 1, "a");
     text(&spec, 99, "of the future");
     b = lease_with(&spec);
@@ -193,10 +189,9 @@ static void what_is_not_known_is_refused(void **state)
     refused(&b, 400, "contentType");
 }
 
-static void wrong_values_are_refused(void **state)
+static void wrong_values_are_refused(void **)
 {
     struct bytes spec = { .used = 0 }, time = { .used = 0 }, b;
-    (void)state;
 
     number(&spec, 2, INT64_C(1) << 31);
     b = lease_with(&spec);
@@ -234,10 +229,9 @@ static void wrong_values_are_refused(void **state)
     refused(&b, 400, "more than 64 bits");
 }
 
-static void cut_bodies_are_refused_or_shorter_objects(void **state)
+static void cut_bodies_are_refused_or_shorter_objects(void **)
 {
     struct bytes spec = { .used = 0 }, b;
-    (void)state;
     text(&spec, 1, "somebody");
     b = lease_with(&spec);
     for (size_t size = 0; size < b.used; size++) {
@@ -287,9 +281,8 @@ static void check_values(size_t finalizers, bool fine)
     free(body);
 }
 
-static void fields_are_counted(void **state)
+static void fields_are_counted(void **)
 {
-    (void)state;
     check_values(PROTOBUF_VALUES_MAX - 2, true);
     check_values(PROTOBUF_VALUES_MAX - 1, false);
 }

@@ -80,18 +80,16 @@ static json_t *parsed(const char *bytes, size_t size)
     return object;
 }
 
-static void an_answer_means_the_same(void **state)
+static void an_answer_means_the_same(void **)
 {
-    (void)state;
     json_t *json = parsed(json_get, sizeof json_get - 1), *protobuf = parsed(protobuf_get, sizeof protobuf_get - 1);
     assert_true(json_equal(json, protobuf));
     json_decref(json);
     json_decref(protobuf);
 }
 
-static void a_refusal_means_the_same(void **state)
+static void a_refusal_means_the_same(void **)
 {
-    (void)state;
     struct status json, protobuf;
     assert_int_equal(status_parse(json_absent, sizeof json_absent - 1, &json), 0);
     assert_int_equal(status_parse(protobuf_absent, sizeof protobuf_absent - 1, &protobuf), 0);
@@ -103,7 +101,7 @@ static void a_refusal_means_the_same(void **state)
 /* Takes all events of a stream that arrives in pieces of this size. */
 static json_t *events(const char *bytes, size_t size, size_t piece)
 {
-    struct watch_decoder d = { 0 };
+    struct watch_decoder d = {};
     struct watch_event event;
     json_t *found = json_array();
     for (size_t at = 0; at < size; at += piece) {
@@ -116,9 +114,8 @@ static json_t *events(const char *bytes, size_t size, size_t piece)
     return found;
 }
 
-static void a_watch_means_the_same_however_it_is_cut(void **state)
+static void a_watch_means_the_same_however_it_is_cut(void **)
 {
-    (void)state;
     json_t *json = events(json_watch, sizeof json_watch - 1, sizeof json_watch);
     assert_int_equal(json_array_size(json), 2);
     for (size_t piece = 1; piece < sizeof protobuf_watch; piece++) {
@@ -130,9 +127,8 @@ static void a_watch_means_the_same_however_it_is_cut(void **state)
     json_decref(json);
 }
 
-static void broken_events_end_the_stream(void **state)
+static void broken_events_end_the_stream(void **)
 {
-    (void)state;
     static const struct {
         const char *bytes;
         size_t size;
@@ -144,7 +140,7 @@ static void broken_events_end_the_stream(void **state)
         { "\0\40\0\0", 4, LEASEHOLD_ERR_LIMIT }, /* 2 MiB and the length */
     };
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
-        struct watch_decoder d = { 0 };
+        struct watch_decoder d = {};
         struct watch_event event;
         assert_int_equal(watch_decoder_feed(&d, bad[i].bytes, bad[i].size), 0);
         assert_int_equal(watch_decoder_next(&d, &event), bad[i].error);
@@ -153,11 +149,10 @@ static void broken_events_end_the_stream(void **state)
     }
 }
 
-static void events_of_an_unknown_type_are_skipped(void **state)
+static void events_of_an_unknown_type_are_skipped(void **)
 {
-    (void)state;
     static const char later[] = "\0\0\0\14\n\5LATER\22\3\n\1x";
-    struct watch_decoder d = { 0 };
+    struct watch_decoder d = {};
     struct watch_event event;
     assert_int_equal(watch_decoder_feed(&d, later, sizeof later - 1), 0);
     assert_int_equal(watch_decoder_feed(&d, protobuf_watch, sizeof protobuf_watch - 1), 0);
@@ -167,9 +162,8 @@ static void events_of_an_unknown_type_are_skipped(void **state)
     watch_decoder_free(&d);
 }
 
-static void a_lock_is_sent_as_it_was_received(void **state)
+static void a_lock_is_sent_as_it_was_received(void **)
 {
-    (void)state;
     size_t size;
     json_t *json = parsed(json_get, sizeof json_get - 1);
     char *body = protobuf_encode(json, &size);
@@ -183,9 +177,8 @@ static void a_lock_is_sent_as_it_was_received(void **state)
 }
 
 /* Each of these would lose something. */
-static void what_protobuf_cannot_hold_is_not_encoded(void **state)
+static void what_protobuf_cannot_hold_is_not_encoded(void **)
 {
-    (void)state;
     static const char *const objects[] = {
         "{}",
         "{\"apiVersion\":\"coordination.k8s.io/v1\",\"kind\":\"Later\"}",
