@@ -181,7 +181,8 @@ def limit_running(world, draw, limits, said):
     if world.kinds[name] not in WITHOUT_LIMITS:
         name = draw.choice(tuple(ALWAYS))
     before = []
-    for pid in {pid for part, pid in world.tree(name).items() if part != "worker"}:
+    # Not the processes of a script: its relay would break, while the script goes on and rightly keeps the lease.
+    for pid in {pid for part, pid in world.tree(name).items() if part in ("P", "keeper", "elector")}:
         for limit, value in limits:
             with contextlib.suppress(OSError):
                 before.append((pid, limit, resource.prlimit(pid, limit)))
