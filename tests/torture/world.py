@@ -87,18 +87,20 @@ class Dev(DevServer):
         return connection, {}
 
     def no_rules(self):
-        """Again until the server hears it: it may be away by another fault."""
-        def forgotten():
-            try:
-                self.ask(lambda: self.request("DELETE", "/leasehold/faults"))
-                return True
-            except OSError:
-                return None
-        wait_for(forgotten, "leasehold dev to forget its rules", PATIENCE_S)
+        self.ask(lambda: self.request("DELETE", "/leasehold/faults"))
+
+    def answers(self):
+        try:
+            self.ask(lambda: self.request("GET", "/leasehold/faults"))
+            return True
+        except OSError:
+            return False
 
     def outage(self, seconds):
+        """Returns when the server is back, since the next fault may need it."""
         self.rule(action="restart", ms=int(seconds * 1000))
         time.sleep(seconds)
+        wait_for(self.answers, "leasehold dev to return", PATIENCE_S)
 
     def hang(self, seconds):
         self.process.send_signal(signal.SIGSTOP)
