@@ -19,16 +19,18 @@ struct node {
     struct model_move move;
 };
 
-struct waiting {
-    struct waiting *next;
-    uint32_t node;
-    uint32_t used;
-    uint64_t mask[MASKS];
-    uint64_t words[];
+/* A packed state is the number of its node, MASKS words whose bits mark the words that are not zero, and those words. */
+enum { PACKED_MAX = 1 + MASKS + WORDS, BLOCK_WORDS = 1 << 17 };
+
+/* Packed states, one after the other. An allocation for each would take a third of the search's time. */
+struct block {
+    struct block *next;
+    size_t read, written;
+    uint64_t words[BLOCK_WORDS];
 };
 
 struct queue {
-    struct waiting *head, **tail;
+    struct block *head, *tail; /* NULL: it is empty */
 };
 
 struct search {
@@ -98,46 +100,68 @@ static bool room(struct search *x)
     return true;
 }
 
-static void enqueue(struct search *x, struct queue *q, const struct model_state *s, uint32_t node)
+static bool add_block(struct queue *q)
 {
-    uint64_t words[WORDS];
-    memcpy(words, s, sizeof *s);
-    uint32_t used = 0;
-    for (int i = 0; i < WORDS; i++)
-        used += words[i] != 0;
-    struct waiting *w = calloc(1, sizeof *w + used * sizeof *w->words);
-    if (!w) {
-        x->no_memory = true;
-        return;
-    }
-    w->node = node;
-    for (int i = 0; i < WORDS; i++)
-        if (words[i]) {
-            w->mask[i / 64] |= UINT64_C(1) << i % 64;
-            w->words[w->used++] = words[i];
-        }
-    *q->tail = w;
-    q->tail = &w->next;
+    struct block *block = malloc(sizeof *block);
+    if (!block)
+        return false;
+    block->next = NULL;
+    block->read = block->written = 0;
+
+    if (q->tail)
+        q->tail->next = block;
+    else
+        q->head = block;
+    q->tail = block;
+    return true;
 }
 
-static void unpack(const struct waiting *w, struct model_state *s)
+static void remove_block(struct queue *q)
 {
-    uint64_t words[WORDS];
-    uint32_t at = 0;
-    for (int i = 0; i < WORDS; i++)
-        words[i] = w->mask[i / 64] >> i % 64 & 1 ? w->words[at++] : 0;
-    memcpy(s, words, sizeof *s);
-}
-
-static struct waiting *dequeue(struct queue *q)
-{
-    struct waiting *w = q->head;
-    if (!w)
-        return NULL;
-    q->head = w->next;
+    struct block *block = q->head;
+    q->head = block->next;
     if (!q->head)
-        q->tail = &q->head;
-    return w;
+        q->tail = NULL;
+    free(block);
+}
+
+static bool enqueue(struct queue *q, const struct model_state *s, uint32_t node)
+{
+    if ((!q->tail || q->tail->written + PACKED_MAX > BLOCK_WORDS) && !add_block(q))
+        return false;
+
+    uint64_t *packed = q->tail->words + q->tail->written, *masks = packed + 1, *end = masks + MASKS;
+    packed[0] = node;
+    for (size_t m = 0; m < MASKS; m++) {
+        uint64_t mask = 0;
+        for (size_t bit = 0; bit < 64 && m * 64 + bit < WORDS; bit++) {
+            uint64_t word;
+            memcpy(&word, (const char *)s + (m * 64 + bit) * 8, 8);
+            if (word) {
+                mask |= UINT64_C(1) << bit;
+                *end++ = word;
+            }
+        }
+        masks[m] = mask;
+    }
+    q->tail->written += (size_t)(end - packed);
+    return true;
+}
+
+/* Returns the node of the state. The queue must not be empty. */
+static uint32_t dequeue(struct queue *q, struct model_state *ret)
+{
+    const uint64_t *packed = q->head->words + q->head->read, *masks = packed + 1, *end = masks + MASKS;
+    uint32_t node = (uint32_t)packed[0];
+    memset(ret, 0, sizeof *ret);
+    for (size_t m = 0; m < MASKS; m++)
+        for (uint64_t mask = masks[m]; mask; mask &= mask - 1)
+            memcpy((char *)ret + (m * 64 + (size_t)__builtin_ctzll(mask)) * 8, end++, 8);
+
+    q->head->read += (size_t)(end - packed);
+    if (q->head->read == q->head->written)
+        remove_block(q);
+    return node;
 }
 
 static void broken(struct search *x, uint32_t node, model_verdict verdict)
@@ -179,7 +203,8 @@ static void meet(struct search *x, const struct model_state *s, uint32_t parent,
         if (stuck)
             broken(x, number, stuck);
     }
-    enqueue(x, move.kind == MOVE_TICK ? &x->later : &x->now, s, number);
+    if (!enqueue(move.kind == MOVE_TICK ? &x->later : &x->now, s, number))
+        x->no_memory = true;
 }
 
 static void expand(struct search *x, const struct model_state *s, uint32_t node)
@@ -220,20 +245,17 @@ static void walk(struct search *x)
     model_begin(x->set, &s);
     meet(x, &s, 0, (struct model_move){}, NULL);
     while (!x->result->broken && !x->no_memory && x->result->states < x->set->states_max) {
-        struct waiting *w = dequeue(&x->now);
-        if (!w && !x->later.head) {
+        if (!x->now.head && !x->later.head) {
             x->result->complete = true;
             return;
         }
-        if (!w) {
+        if (!x->now.head) {
             x->now = x->later;
-            x->later = (struct queue){ .tail = &x->later.head };
-            continue;
+            x->later = (struct queue){};
         }
-        unpack(w, &s);
+        uint32_t node = dequeue(&x->now, &s);
         x->result->ticks = s.tick;
-        expand(x, &s, w->node);
-        free(w);
+        expand(x, &s, node);
     }
 }
 
@@ -241,8 +263,6 @@ int model_search(const struct model_settings *set, struct model_result *ret)
 {
     struct search x = { .set = set, .result = ret, .slot_count = FIRST_SLOTS, .node_room = FIRST_SLOTS };
     memset(ret, 0, sizeof *ret);
-    x.now.tail = &x.now.head;
-    x.later.tail = &x.later.head;
     x.nodes = calloc(x.node_room, sizeof *x.nodes);
     x.slots = calloc(x.slot_count, sizeof *x.slots);
     if (x.nodes && x.slots)
@@ -252,10 +272,10 @@ int model_search(const struct model_settings *set, struct model_result *ret)
     int result = x.no_memory ? -1 : 0;
     if (!result && ret->broken)
         result = write_path(&x);
-    for (struct waiting *w; (w = dequeue(&x.now));)
-        free(w);
-    for (struct waiting *w; (w = dequeue(&x.later));)
-        free(w);
+    while (x.now.head)
+        remove_block(&x.now);
+    while (x.later.head)
+        remove_block(&x.later);
     free(x.nodes);
     free(x.slots);
     return result;
