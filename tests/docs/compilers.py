@@ -1,4 +1,5 @@
 """Builds a program of programs.py, with the library of the build and with the caches that other tests fill. Its STEP runs the script ./step."""
+import fcntl
 import functools
 import json
 import os
@@ -6,7 +7,6 @@ import pathlib
 import shutil
 import subprocess
 import sys
-import threading
 
 from cargo import CRATES, find_cargo
 from e2e.bindings import LIBRARY, find_go
@@ -14,7 +14,6 @@ from e2e.cli_world import BUILD
 from programs import Program
 from run import ROOT
 
-INSTALLING = threading.Lock()
 FRAMEWORKS = ("apscheduler<4", "asyncpg", "celery", "django", "eventlet", "fastapi", "flask-apscheduler", "gevent", "gunicorn", "pytest", "uvicorn")
 
 
@@ -82,21 +81,23 @@ def python(program: Program, folder: pathlib.Path) -> list[object]:
 
 
 @functools.cache
+@functools.cache
 def frameworks() -> pathlib.Path:
-    """Returns a Python that has them. Callers in threads hold INSTALLING."""
+    """Returns a Python that has them. Several threads and processes may ask at once."""
     environment = BUILD / "frameworks"
     try:
-        if not (environment / "bin/pip").exists():
-            must(BUILD, sys.executable, "-m", "venv", environment)
-        must(BUILD, environment / "bin/python", "-m", "pip", "install", *FRAMEWORKS)
+        with open(BUILD / "frameworks.lock", "w") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            if not (environment / "bin/pip").exists():
+                must(BUILD, sys.executable, "-m", "venv", environment)
+            must(BUILD, environment / "bin/python", "-m", "pip", "install", *FRAMEWORKS)
     except AssertionError as error:
         raise Missing(f"pip cannot install {', '.join(FRAMEWORKS)}: {error}") from None
     return environment / "bin/python"
 
 
 def framework(program: Program, folder: pathlib.Path) -> list[object]:
-    with INSTALLING:
-        return [frameworks(), *python(program, folder)[1:]]
+    return [frameworks(), *python(program, folder)[1:]]
 
 
 def gunicorn(program: Program, folder: pathlib.Path) -> list[object]:
