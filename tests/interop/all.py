@@ -25,7 +25,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0], allow_abbrev=False)
     parser.add_argument("build", type=pathlib.Path, help="folder of leasehold, stamper and examples/")
     parser.add_argument("--only", metavar="NAME,...", default="", help="of the files")
-    parser.add_argument("--jobs", type=int, default=3, metavar="N", help="how many at a time (%(default)s)")
+    parser.add_argument("--jobs", type=int, default=4, metavar="N", help="how many at a time (%(default)s)")
     options, more = parser.parse_known_args()
     chosen = [name for name in options.only.split(",") if name] or NAMES
     for name in chosen:
