@@ -43,6 +43,12 @@ static bool is_fresh(const struct election *e, leasehold_time now, leasehold_tim
     return !time_reached_by_any(now, time_after(sent, election_settings_term_ns(&e->settings) - e->settings.renew_deadline_ns / 2));
 }
 
+/* Returns true when the term would count on the lease for a slow server, although an open write may replace it by the usual one. */
+static bool may_become_short(const struct election *e)
+{
+    return e->settings.added_lease_ns && any_write_may_apply(e);
+}
+
 void term_extend(struct election *e, leasehold_time since, struct election_update *update)
 {
     if (since.boot_ns <= e->term.stop_at.boot_ns - election_settings_term_ns(&e->settings))
@@ -87,7 +93,7 @@ void term_renewed(struct election *e, leasehold_time now, struct election_update
         e->requests.lost_race = false;
         update->started_leading = true;
         update->token = e->term.token;
-    } else if (e->state == ELECTION_PAUSED && is_fresh(e, now, w->sent)) {
+    } else if (e->state == ELECTION_PAUSED && is_fresh(e, now, w->sent) && !may_become_short(e)) {
         state_change(e, ELECTION_LEADER);
         lead_from(e, w->sent);
         e->term.reason = ELECTION_REASON_NONE;

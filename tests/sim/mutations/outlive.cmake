@@ -16,6 +16,7 @@ mutation(outlive_long_lease_forgotten 4000 deploy,delete core --outlive)
 mutation(outlive_silence_by_long_lease 200 watch,server service --outlive --candidates 5) # heirs read the lock anyway
 mutation(outlive_promise_to_a_backup 2000 deploy core --outlive)
 trace_mutation(slow_term_from_short_write election slow)
+trace_mutation(slow_resume_beside_short_write election slow)
 trace_mutation(slow_short_write_trusted_for_long election slow)
 trace_mutation(slow_lease_ends_without_margin election slow)
 mutation(slow_lease_for_ever 1000 server core --rollouts)

@@ -113,6 +113,24 @@ static void a_paused_term_resumes_with_the_longer_lease(void **state)
     AT (8) { acknowledged(12); resumes(); }
 }
 
+/* The renewal for the stop has the short lease. Once it is applied, the others wait only for that. */
+static void a_paused_term_does_not_resume_while_a_short_write_is_open(void **state)
+{
+    SHORT(60);
+    AT (0) { begins(); watch_stands(); }
+    AT (2.5) { reads(released, 10); writes_lease(15); }
+    struct record first = S->write.record;
+    AT (5) { acknowledged(11); starts_leading(11); }
+    AT (12) { write_times_out(); asks_read(); }
+    AT (13) { reads(first, 11); writes_lease(15); }
+    struct record second = S->write.record;
+    AT (15.5) { write_times_out(); stops(ELECTION_REASON_RENEW_DEADLINE); asks_read(); }
+    AT (15.6) { reads(second, 12); writes_lease(5); work_pauses(); asks_read(); }
+    AT (16) { read_times_out(); }
+    AT (16.3) { clock_ticks(); reads(second, 12); resumes_nothing(); }
+    AT (16.4) { acknowledged(13); resumes(); leads_until(18.6); }
+}
+
 static void without_heirs_or_with_a_brief_long_lease_it_only_warns(void **state)
 {
     for (int outlive_s = 0; outlive_s <= 15; outlive_s += 15) {
@@ -177,6 +195,7 @@ int main(void)
         cmocka_unit_test(the_last_leader_keeps_the_short_lease_after_an_outage),
         cmocka_unit_test(a_standby_keeps_its_settings_while_the_lock_is_held),
         cmocka_unit_test(a_paused_term_resumes_with_the_longer_lease),
+        cmocka_unit_test(a_paused_term_does_not_resume_while_a_short_write_is_open),
         cmocka_unit_test(without_heirs_or_with_a_brief_long_lease_it_only_warns),
         cmocka_unit_test(it_warns_if_only_the_watch_is_answered),
         cmocka_unit_test(a_write_with_the_short_lease_is_trusted_only_for_that_lease),
