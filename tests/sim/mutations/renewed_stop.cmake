@@ -2,7 +2,7 @@
 mutation(renewed_stop_from_answer 2000 all core)
 mutation(renewed_stop_by_open_write 2000 all core)
 mutation(renewed_stop_by_long_lease 2000 all core --outlive)
-foreach(name never for_ever revives_term after_kill_at over_any_record cuts_promise keeps_heirs)
+foreach(name never for_ever revives_term after_kill_at over_any_record cuts_promise keeps_heirs without_pause)
   trace_mutation(renewed_stop_${name} election renewed_stop)
 endforeach()
 trace_mutation(renewed_stop_ignores_request run renewed_stop)

@@ -38,6 +38,16 @@ static void a_renewal_moves_kill_at_but_the_term_stays_over(void **state)
     assert_int_equal(S->u.term, 2);
 }
 
+/* A renew interval just below the renew deadline leaves each request only milliseconds. */
+static void requests_that_time_out_at_once_are_followed_by_a_pause(void **state)
+{
+    STOPPING();
+    AT (10.01) { write_times_out(); asks_nothing(); }
+    wakes_at(10.1);
+    AT (10.1) { clock_ticks(); asks_read(); }
+    AT (12) { read_times_out(); asks_read(); }
+}
+
 static void a_write_that_lands_late_counts_from_its_send(void **state)
 {
     LEADER("a");
@@ -154,6 +164,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_renewal_moves_kill_at_but_the_term_stays_over),
+        cmocka_unit_test(requests_that_time_out_at_once_are_followed_by_a_pause),
         cmocka_unit_test(a_write_that_lands_late_counts_from_its_send),
         cmocka_unit_test(an_answer_at_kill_at_is_too_late),
         cmocka_unit_test(either_clock_ends_the_renewals),
