@@ -107,7 +107,7 @@ static bool take_number(const char *option, const char *text, uint64_t least, ui
 
 static bool take(int argc, char **argv, struct run *run)
 {
-    uint64_t candidates = 2, horizon = 12, faults = 1, states_max = 20000000;
+    uint64_t candidates = 2, horizon = 12, faults = 1, states_max = 40000000;
     const struct {
         const char *name;
         uint64_t *value, least, most;

@@ -1,5 +1,5 @@
 #!/bin/sh
-# all.sh LEASEHOLD_MODEL: the searches of docs/internals/simulator.md, one after the other. Some minutes and some gigabytes.
+# all.sh LEASEHOLD_MODEL: the searches of docs/internals/simulator.md, one after the other. They need some gigabytes.
 set -eu
 model=$1
 search() {
@@ -57,5 +57,5 @@ search --candidates 3 --horizon 10 --faults 1 --menu twice
 search --candidates 3 --horizon 9 --faults 1 --menu freeze
 search --candidates 3 --horizon 9 --faults 1 --menu crash
 search --candidates 3 --horizon 9 --faults 1 --menu resign
-# With a candidate that has not read the lock yet, more ticks need more than 20 million states.
+# With a candidate that has not read the lock yet, more ticks need too many states.
 search --candidates 3 --horizon 4 --faults 1 --menu delete
