@@ -81,7 +81,6 @@ def python(program: Program, folder: pathlib.Path) -> list[object]:
 
 
 @functools.cache
-@functools.cache
 def frameworks() -> pathlib.Path:
     """Returns a Python that has them. Several threads and processes may ask at once."""
     environment = BUILD / "frameworks"
