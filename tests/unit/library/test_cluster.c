@@ -373,8 +373,10 @@ static void the_last_reference_is_dropped_within_a_listener(void **)
     assert_int_equal(leasehold_cluster_start(t.cluster), 0);
     UNTIL(told_locals(&t) == 1);
     UNTIL(world_thread_count() <= threads); /* a thread of the test before can be listed for a moment after it was joined */
-    UNTIL(!told_is_inside(&t));             /* nobody joins the listener's thread, so only the mutex orders it before the next test */
-    assert_int_equal(told_ends(&t), 0);     /* no listener is called after the last reference is dropped */
+
+    /* Nobody joins the listener's thread. This read takes the mutex, which shows ThreadSanitizer that the thread is done with `t`. */
+    UNTIL(!told_is_inside(&t));
+    assert_int_equal(told_ends(&t), 0); /* no listener is called after the last reference is dropped */
     world_close(w);
 }
 
