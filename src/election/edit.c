@@ -50,6 +50,18 @@ static bool is_older(const struct election *e, const struct record *r)
     return is_other_term && r->mark.token != 0 && r->mark.token <= e->observed.version.resource_version;
 }
 
+/* Returns true when the known record has been written again. A Leasehold under another name also becomes its author anew by an annotation,
+ * so that this counts only after an edit. */
+static bool is_restored(const struct election *e, const struct record_version *version)
+{
+    const struct record_version *known = &e->observed.version;
+    if (!version->author || !known->author)
+        return false;
+
+    bool is_new_write = edit_by_other(e, version) && version->authored != known->authored;
+    return version->author != known->author || (is_new_write && e->observed.edited_until.boot_ns != 0);
+}
+
 bool edit_is_evident(const struct election *e, const struct record *r, const struct record_version *version)
 {
     const struct record *known = &e->observed.record;
@@ -62,7 +74,7 @@ bool edit_is_evident(const struct election *e, const struct record *r, const str
     if (strcmp(version->uid, e->observed.version.uid) != 0)
         return true;
     if (record_equal(r, known))
-        return version->author && e->observed.version.author && version->author != e->observed.version.author;
+        return is_restored(e, version);
     if (record_has_valid_mark(r))
         return is_older(e, r);
 

@@ -111,6 +111,30 @@ static void annotation_under_our_own_name_costs_no_second_wait(void **state)
     AT (9) { shows_by(S, ELECTION_WATCHED, BY_B, 2, &held, 11); waits_until(15); }
 }
 
+/* As when `leasehold resign` runs in the leader's container. */
+static void annotation_under_the_leaders_name_does_not_delay_its_release(void **state)
+{
+    MIXED_GROUP();
+    struct record released = stage_emptied(&held, true);
+    AT (1) { shows_by(S, ELECTION_WATCHED, BY_A, 2, &held, 11); }
+    AT (2) { shows_by(S, ELECTION_WATCHED, BY_A, 3, &released, 12); asks_write(ELECTION_ACQUIRE, 12); }
+}
+
+/* A candidate that b has missed may have led between the two restores. */
+static void second_restore_of_a_record_is_an_edit_too(void **state)
+{
+    MIXED_GROUP();
+    struct record old = stage_marked("c", 15, -5), next = stage_marked("d", 15, 21);
+    old.mark.nonce = 0xc;
+    next.mark.nonce = 0xd;
+    next.mark.token = 14;
+    struct record released = stage_emptied(&next, true);
+    AT (1) { shows_by(S, ELECTION_WATCHED, BY_OPERATOR, 1, &old, 11); waits_until(16); holds_back(); }
+    AT (20) { shows_by(S, ELECTION_WATCHED, BY_OPERATOR, 2, &old, 13); waits_until(35); }
+    AT (21) { watch_tells(next, 14); }
+    AT (22) { watch_tells(released, 15); waits_until(35); }
+}
+
 /* ---- a lock that vanishes ---- */
 
 /* Nothing restores the record of a leader that could not renew, so a new candidate can acquire the lock at once. */
@@ -197,6 +221,8 @@ int main(void)
         cmocka_unit_test(dead_leader_with_another_name_is_waited_for_once),
         cmocka_unit_test(release_under_another_name_that_an_operator_restored_frees_nothing),
         cmocka_unit_test(annotation_under_our_own_name_costs_no_second_wait),
+        cmocka_unit_test(annotation_under_the_leaders_name_does_not_delay_its_release),
+        cmocka_unit_test(second_restore_of_a_record_is_an_edit_too),
         cmocka_unit_test(lock_that_vanishes_after_the_deadline_stops_work_without_grace),
         cmocka_unit_test(lock_that_vanishes_during_a_renewal_is_restored),
         cmocka_unit_test(lock_that_is_being_restored_is_released_in_the_end),
