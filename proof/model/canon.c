@@ -147,6 +147,7 @@ static void put_requests(struct out *o, const struct election *e)
     put_end(o, e->requests.poll_at_ns);
     put_end(o, e->requests.failures ? e->requests.check_at_ns : 0);
     put(o, e->requests.failures);
+    put(o, e->requests.failed_writes);
     put(o, e->requests.conflicts);
     put(o, e->requests.races);
     put(o, e->requests.round_trip_ns);

@@ -103,6 +103,7 @@ bool observe_record(struct election *e, leasehold_time now, enum observe_source 
         if (e->settings.work_is_elsewhere && expiry_left_by_predecessor(e, record, version))
             inherit_work(e, now, record, update);
         e->observed.record = *record;
+        e->requests.failed_writes = 0;
         if (!w)
             e->writes.epoch++;
     }

@@ -104,6 +104,51 @@ static void a_former_leader_reads_when_its_work_has_ended(void **state)
     follows_in_silence(S, 16);
 }
 
+/* ---- a server that answers reads, but fails all writes ---- */
+
+/* The write under way fails at once, and reads show `r`. Returns the seconds until the next write. */
+static double pause_after_error(struct stage *S, const struct record *r, uint64_t rv)
+{
+    double failed_s = S->now_s;
+    write_answers_500();
+    AT ((double)(election_deadline(&S->e) - SECOND) / 1e9) { clock_ticks(); asks_read(); reads(*r, rv); }
+    assert_int_not_equal(S->u.write.kind, ELECTION_WRITE_NONE);
+    return S->now_s - failed_s;
+}
+
+static const struct record absent = { .kind = RECORD_ABSENT };
+
+static void pauses_grow_although_reads_are_answered(void **state)
+{
+    static const double pauses_s[] = { 0.1, 0.2, 0.4, 0.8, 1, 1, 1, 1 };
+    CONTENDER();
+    for (size_t i = 0; i < sizeof pauses_s / sizeof pauses_s[0]; i++)
+        assert_seconds(pause_after_error(S, &absent, 0), pauses_s[i]);
+}
+
+static void a_new_record_shows_that_writes_work_again(void **state)
+{
+    CONTENDER();
+    struct record b = stage_marked("b", 15, 10), released = stage_emptied(&b, true);
+    while (S->now_s < 5)
+        pause_after_error(S, &absent, 0);
+
+    AT (10) { conflict(); asks_read(); reads(b, 10); }
+    AT (11) { watch_tells(released, 11); clock_ticks(); }
+    AT (13) { clock_ticks(); assert_true(election_is_writing(&S->e)); }
+    assert_seconds(pause_after_error(S, &released, 11), 0.1);
+}
+
+/* The next leader waits for it. */
+static void a_release_is_repeated_soon(void **state)
+{
+    LEADER("a");
+    struct record ours = S->e.observed.record;
+    AT (1) { resigns(); work_stops(); asks_write(ELECTION_RELEASE, 10); }
+    while (S->now_s < 5)
+        assert_true(pause_after_error(S, &ours, 10) < 0.251);
+}
+
 // clang-format on
 
 int main(void)
@@ -117,6 +162,9 @@ int main(void)
         cmocka_unit_test(a_candidate_that_repeats_its_write_needs_no_read),
         cmocka_unit_test(an_observer_repeats_a_failed_read),
         cmocka_unit_test(a_former_leader_reads_when_its_work_has_ended),
+        cmocka_unit_test(pauses_grow_although_reads_are_answered),
+        cmocka_unit_test(a_new_record_shows_that_writes_work_again),
+        cmocka_unit_test(a_release_is_repeated_soon),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
