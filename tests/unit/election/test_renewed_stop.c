@@ -44,7 +44,9 @@ static void requests_that_time_out_at_once_are_followed_by_a_pause(void **state)
     STOPPING();
     AT (10.01) { write_times_out(); asks_nothing(); }
     wakes_at(10.1);
-    AT (10.1) { clock_ticks(); asks_read(); }
+    AT (10.1) { clock_ticks(); asks_read(); read_times_out(); wakes_at(10.3); }
+    AT (10.3) { clock_ticks(); asks_read(); read_times_out(); wakes_at(10.55); }
+    AT (10.55) { clock_ticks(); asks_read(); }
     AT (12) { read_times_out(); asks_read(); }
 }
 
