@@ -25,6 +25,7 @@ LEASE_S, DEADLINE_S, RETRY_S = 5, 3, 0.5
 # Of ours. What it waits for where a record has no duration is longer than any lease here, or, for the control, shorter.
 TRUE = {"lease-duration": "5s", "renew-deadline": "3s", "retry-period": "500ms", "foreign-lease": "6s"}
 LIES = {"lease-duration": "2s", "renew-deadline": "1s", "retry-period": "250ms", "foreign-lease": "2s"}
+CONTROL_LEASE_S = 15  # of theirs, so that ours begins too early even on a slow server
 TAKEOVER_S = 45
 SHORT_OUTAGE_S = 1.0
 IDLE_NS = SECOND // 2
@@ -40,15 +41,17 @@ server = None
 class Leases(Witness):
     """What each version of each Lease said, in order."""
 
-    def __init__(self):
+    def __init__(self, all_fleets):
+        self.lease_s = {fleet.lease: fleet.lease_s for fleet in all_fleets}  # for a record without a duration
         self.seen = {}  # name of the Lease: [(holder, boot_ns of the renewal or release, boot_ns of the lease's end)]
         super().__init__(server, server.lease_path())
 
     def take(self, lease):
-        spec, records = lease.get("spec", {}), self.seen.setdefault(lease["metadata"]["name"], [])
+        name = lease["metadata"]["name"]
+        spec, records = lease.get("spec", {}), self.seen.setdefault(name, [])
         holder, renewed = spec.get("holderIdentity"), self._boot(spec["renewTime"]) if spec.get("renewTime") else None
         if holder and renewed:
-            records.append((holder, renewed, renewed + (spec.get("leaseDurationSeconds") or LEASE_S) * SECOND))
+            records.append((holder, renewed, renewed + (spec.get("leaseDurationSeconds") or self.lease_s.get(name, LEASE_S)) * SECOND))
         elif records and not holder:
             # A release, with which the lease ends; npm's has no time. Not of ours unless it says so: a late one of client-go's can wipe our record.
             last, at, _ = records[-1]
@@ -75,7 +78,8 @@ class Member(Program):
         self.fleet, self.side = fleet, side
         self.identity = f"{side}-{turn}"
         self.proxy = fleet.proxies[side]
-        stand = Stand(self.identity, fleet.kubeconfigs[side], fleet.lease, LEASE_S, DEADLINE_S, RETRY_S, STAMPER, fleet.folder / f"{self.identity}.stamps")
+        stand = Stand(self.identity, fleet.kubeconfigs[side], fleet.lease, fleet.lease_s, DEADLINE_S, RETRY_S, STAMPER,
+                      fleet.folder / f"{self.identity}.stamps")
         super().__init__(self.identity, fleet.folder, (ours(fleet.settings) if side == OURS else fleet.command)(stand))
 
     def connected(self):
@@ -116,6 +120,7 @@ class Fleet:
 
     def __init__(self, name, command, stands=True, settings=TRUE):
         self.name, self.command, self.settings = name, command, settings
+        self.lease_s = CONTROL_LEASE_S if settings is LIES else LEASE_S  # of theirs
         self.stands = stands  # it takes over while it stands; npm's tries three times at its start and never again
         self.lease = "fleet-" + name.replace(",", "").replace(" ", "-")
         self.members, self.now, self.turn = [], {}, 0
@@ -292,7 +297,7 @@ def show(all_fleets, rounds, witness):
 def run(all_fleets, rounds, folder):
     """Returns the witness."""
     grant(all_fleets)
-    witness = Leases()
+    witness = Leases(all_fleets)
     for fleet in all_fleets:
         fleet.prepare(folder)
         fleet.start(THEIRS)

@@ -387,4 +387,5 @@ class Injected(PodUsers):
         second.terminate()
         wait_for(lambda: not self.is_labelled(b) and not has_cost(b), "label and cost to go", 30)
         ours = [e for e in world.server.asked("/pods/failover-") if e.get("userAgent", "").startswith("leasehold")]
-        self.assertEqual({e["responseStatus"]["code"] for e in ours} - {409}, {200})
+        no_denials = {409, 504}  # a conflict, and a request whose client has ended or given it up
+        self.assertEqual({e["responseStatus"]["code"] for e in ours} - no_denials, {200})
