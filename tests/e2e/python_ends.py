@@ -74,6 +74,14 @@ async def flushes(term):
             say("writes")
             await asyncio.sleep(0.05)
 
+async def exports_in_a_busy_loop(term):
+    def keep_busy():  # from the child's start to the end of the term
+        while term.group.is_leading():
+            time.sleep(0.01)
+
+    asyncio.get_running_loop().call_soon(keep_busy)
+    await run_exporter(term)
+
 async def election():
     async with leasehold.AsyncService() as service:
         await service.lead("reports", globals()[sys.argv[1]])
@@ -230,13 +238,13 @@ asyncio.run(slow_main())
         self.assertIn("writes", written)
         self.assertEqual(self.out.read_text(), written, "writes beside the next leader")
 
-    def start_exporter(self, script):
+    def start_exporter(self, script, caller="run_exporter"):
         """The work of docs/python.md, with this script as its child."""
         (work,) = (block.text for block in blocks_of("python.md", (ROOT / "docs/python.md").read_text()) if block.mark == "child-clean-up")
         (self.folder / "exporter").write_text(f"#!/bin/sh\n{script}\n")
         (self.folder / "exporter").chmod(0o755)
         self.environment["PATH"] = f"{self.folder}:{self.environment['PATH']}"
-        return self.start(f"{ENDS}\n{work}\nasyncio.run(main())", "run_exporter")
+        return self.start(f"{ENDS}\n{work}\nasyncio.run(main())", caller)
 
     @pytest.mark.timed
     def test_the_clean_up_of_the_manual_kills_its_child_in_an_outage(self):
@@ -261,9 +269,9 @@ asyncio.run(slow_main())
     def test_the_clean_up_of_the_manual_waits_for_a_long_save(self):
         self.check_descendants_end(["sh", "-c", SAVES.replace("sleep 0.2", "sleep 12")], "works\nsaved\n")
 
-    def check_descendants_end(self, command, output, in_outage=False):
+    def check_descendants_end(self, command, output, in_outage=False, caller="run_exporter"):
         self.environment["LEASEHOLD_USER_AGENT"] = "cut-off"
-        process, rival = self.start_exporter(f"{shlex.join(command)}; exit")
+        process, rival = self.start_exporter(f"{shlex.join(command)}; exit", caller)
         descendants = tree_of(process.pid)[1:]
         self.addCleanup(lambda: signal_all(filter(is_alive, descendants), signal.SIGKILL))
         self.assertGreater(len(descendants), 1)
@@ -280,6 +288,10 @@ asyncio.run(slow_main())
     @pytest.mark.timed(long_lease=True)
     def test_the_clean_up_of_the_manual_lets_the_program_of_a_script_save(self):
         self.check_descendants_end(["sh", "-c", SAVES], "works\nsaved\n")
+
+    @pytest.mark.timed(long_lease=True)
+    def test_the_clean_up_of_the_manual_runs_if_the_term_ends_as_the_child_starts(self):
+        self.check_descendants_end(["sh", "-c", SAVES], "works\nsaved\n", caller="exports_in_a_busy_loop")
 
     @pytest.mark.timed(long_lease=True)
     def test_the_clean_up_of_the_manual_kills_the_program_of_a_script(self):
