@@ -15,6 +15,11 @@ bool edit_by_other(const struct election *e, const struct record_version *versio
     return version->author != 0 && !edit_by_leasehold(e, version);
 }
 
+bool edit_is_new_write(const struct election *e, const struct record_version *version)
+{
+    return edit_by_other(e, version) && version->authored != e->observed.version.authored;
+}
+
 static bool is_held_by_leasehold(const struct record *r)
 {
     return record_has_marked_holder(r) && !r->mark.released;
@@ -58,8 +63,7 @@ static bool is_restored(const struct election *e, const struct record_version *v
     if (!version->author || !known->author)
         return false;
 
-    bool is_new_write = edit_by_other(e, version) && version->authored != known->authored;
-    return version->author != known->author || (is_new_write && e->observed.edited_until.boot_ns != 0);
+    return version->author != known->author || (edit_is_new_write(e, version) && e->observed.edited_until.boot_ns != 0);
 }
 
 bool edit_is_evident(const struct election *e, const struct record *r, const struct record_version *version)

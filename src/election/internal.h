@@ -64,6 +64,8 @@ void foreign_fit(struct election *e, const struct record *r, const struct record
 bool edit_by_leasehold(const struct election *e, const struct record_version *version);
 /* Returns true when the server says that another client than a Leasehold wrote the record. */
 bool edit_by_other(const struct election *e, const struct record_version *version);
+/* Returns true when such a client wrote the record, and not by the write that made the known record. */
+bool edit_is_new_write(const struct election *e, const struct record_version *version);
 /* Returns true when electors alone cannot have made `r` from the known record. Then `r` is no release, whatever it looks like. */
 bool edit_is_evident(const struct election *e, const struct record *r, const struct record_version *version);
 /* Returns true when no other candidate can have acquired or renewed the lock between the known record and `r`. */

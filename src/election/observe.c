@@ -29,9 +29,8 @@ static bool is_unchanged(const struct election *e, const struct record *record, 
     if (!e->observed.knows || !record_equal(&e->observed.record, record) || strcmp(e->observed.version.uid, version->uid) != 0)
         return false;
 
-    bool is_same_write = version->authored == e->observed.version.authored || !edit_by_other(e, version);
     if (version->author && e->observed.version.author)
-        return version->author == e->observed.version.author && is_same_write;
+        return version->author == e->observed.version.author && !edit_is_new_write(e, version);
     return e->settings.shared_object || version->resource_version == e->observed.version.resource_version;
 }
 
