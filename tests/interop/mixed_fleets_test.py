@@ -15,7 +15,7 @@ class Judge(unittest.TestCase):
     def setUp(self):
         self.wall, self.boot = time.time(), boot_ns()
         self.leases = Leases.__new__(Leases)  # which follows no server
-        self.leases.seen = {}
+        self.leases.seen, self.leases.lease_s = {}, {}
         self.fleet = Fleet("f", None)
 
     def write(self, at, holder, mark=None):

@@ -374,7 +374,7 @@ static void the_last_reference_is_dropped_within_a_listener(void **)
     UNTIL(told_locals(&t) == 1);
     UNTIL(world_thread_count() <= threads); /* a thread of the test before can be listed for a moment after it was joined */
 
-    /* Nobody joins the listener's thread. This read takes the mutex, which shows ThreadSanitizer that the thread is done with `t`. */
+    /* The listener's thread is never joined. Only the mutex in this call tells ThreadSanitizer that it no longer uses `t`. */
     UNTIL(!told_is_inside(&t));
     assert_int_equal(told_ends(&t), 0); /* no listener is called after the last reference is dropped */
     world_close(w);
